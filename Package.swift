@@ -171,7 +171,7 @@ let otherTests: [Target] = [
     tests("Unit/ChaosScheduleTests", imports: ["LocalCluster", "dmcheck-chaos"]),
     tests("Unit/PacketFaultsTests", imports: ["PacketFaults", "TestConditions", "NIOCore", "NIOPosix"]),
     tests("Simulation/ClusterSimulationTests", imports: ["ClusterSimulation", "Coding", "Consensus", "Coordinator",
-        "CrawlModel", "HashRing", "PlantedFaults", "ShardMessages", "TestConditions", "Values"]),
+        "CrawlModel", "HashRing", "PlantedFaults", "SeededRandom", "ShardMessages", "TestConditions", "Values"]),
     tests("EndToEnd/ClusterTests", imports: ["Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster",
         "Node", "Packing", "PeerNetwork", "Routes", "SeededRandom", "ShardMessages", "ShardStore", "TestConditions",
         "TestSupport", "Values", "AsyncHTTPClient", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),

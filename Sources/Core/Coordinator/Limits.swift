@@ -1,4 +1,5 @@
 import Consensus
+import HashRing
 
 /// The coordinator's limits and timeouts, with their reasons.
 package enum Limits {
@@ -92,18 +93,30 @@ package enum Limits {
     static let acknowledgementDelay = Duration.seconds(1)
     /// The round in which passed spot checks and pointers to accounts are delivered, unless another event takes them along.
     static let routineDelay = Duration.seconds(1)
-    /// The rounds of so many targets begin together, and share writes and messages. The next targets follow after an eighth
-    /// of a round, so that no turn of the coordinator takes long.
+    /// The rounds of so many targets begin together, and share writes and messages. The next targets follow one step
+    /// later, so that no turn of the coordinator takes long.
     static let targetsInStep: Int = 128
+    /// Enough steps for the most shards that a cluster can have.
+    static let stepsInRound: Int = ShardID.valid.count / targetsInStep
     /// Deliveries of rounds that are under way at the same time. With commits of 20 ms, that allows 3,200 a second.
     static let deliverySlots: Int = 64
     /// Outboxes that are read at the same time. A node that takes over hundreds of shards may find one for each pair.
     static let outboxReads: Int = 256
     /// The round in which failed deliveries are repeated.
     static let deliveryRetry = Duration.milliseconds(200)
-    /// The round in which discovery's events are delivered. The more shards a list is spread over, the fewer names each
-    /// gets, so the longer they are gathered. Up to 16 shards nothing waits. A name is added after two rounds.
+
+    /// The least time between two rounds of discovery. The more shards a list is spread over, the fewer names each gets, so
+    /// the longer they are gathered. Up to 16 shards nothing waits. Events that can come for every pair of shards use it too.
     static func discoveryRound(shards: Int) -> Duration { .milliseconds(min(10 * max(0, shards - 16), 1000)) }
+    /// The longest that a list waits for others, whatever its shard's clock says.
+    static let longestGathering: Duration = .seconds(1)
+    /// The pause after a round of discovery that has achieved nothing. It doubles, because each round logs a few entries.
+    static let discoveryRetry: (first: Duration, longest: Duration) = (.milliseconds(25), .seconds(3))
+    /// The size of a batch, in chunks of 32 names. A round holds about 130,000 names at most, which take 20 MB. A batch has at
+    /// most 2,000, and fewer in a small cluster, so that each target can add its part in one entry.
+    static func chunksPerBatch(sources: Int, shards: Int) -> Int { min(64, 15 * shards, 4096 / sources) }
+    /// Names in one look-up. It occupies the shard's applier for about ten milliseconds.
+    static let namesPerLookUp: Int = 2000
 
     /// How often a client's last access is written, at most.
     static let touchInterval = Duration.seconds(60)

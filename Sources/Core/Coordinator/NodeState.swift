@@ -36,6 +36,7 @@ struct NodeState: ClusterFacts, Sendable {
     /// By shard.
     var duties: [ShardDuties]
     var outboxes: Outboxes
+    var discovery: DiscoverySchedule = DiscoverySchedule()
     var batches: HomeBatches
     var sources: SourceCounts
     /// How many checks in a row have found entries from the future.
@@ -185,6 +186,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .expiry(let shard): duties[shard.index].expire(&groups[shard], in: &agenda)
         case .purge(let shard):
             duties[shard.index].purge(&groups[shard], stateVersion: registry.stateVersion, in: &agenda)
+        case .discovery: beginDiscoveryRound()
         case .job(let shard): scheduleUpkeep(shard)
         case .call(let id): giveUp(router.take(id))
         case .abandonedCall(let id, let place): giveUp(router.take(id, at: place))
@@ -210,6 +212,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .shardRecovered(let shard, let work): resume(work, of: shard)
         case .jobsStepped(let shard, let hasFailed):
             duties[shard.index].endStepping(hasFailed: hasFailed, of: groups[shard], in: &agenda)
+        case .discoveryRoundEnded(let hasProgressed): endDiscoveryRound(hasProgressed: hasProgressed)
         case .replicaRegistered(let key):
             groups[key].rebalancing.isAsking = false
             groups[key].scheduleRebalancing(soon: true, in: &agenda)

@@ -88,6 +88,7 @@ enum DutyResult {
     case registryRecovered
     case shardRecovered(ShardID, OpenWork)
     case jobsStepped(ShardID, hasFailed: Bool)
+    case discoveryRoundEnded(hasProgressed: Bool)
     /// The registry has answered a rebalancing step, or has failed to.
     case replicaRegistered(GroupKey)
     /// The report is `nil` if the node did not answer.

@@ -165,8 +165,8 @@ package enum Limits {
     /// Rows read for one page of relations before a partial page is returned, and how many rows one check counts as.
     package static let relationsPerScan = 2000
     package static let rowsPerListHistory = 7
-    /// Names that one shard's discovery has under way. It bounds the outboxes, their cache and the candidates.
-    package static let discoveryWindow = 2000
+    /// The search for stopped lists pauses while so many lists wait in a shard. They fill a batch.
+    package static let listsQueuedAhead: Int = 64
     /// How long after midnight discovery resumes the work that exceeded the daily budget. It allows for clock skew
     /// between shards.
     package static let resumingSeconds: Int = 60

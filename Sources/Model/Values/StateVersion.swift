@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 13
+    package static let newest: UInt32 = 14
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -60,4 +60,6 @@ package enum StateVersion {
     /// Added log entries that carry the events or the acknowledgements of several shards, and one claim of budget for all
     /// names in such an entry.
     package static let sharedDeliveries: UInt32 = 13
+    /// From this version on, the leader of a list's shard looks its names up, and only those that need a change are logged.
+    package static let discoveryPasses: UInt32 = 14
 }

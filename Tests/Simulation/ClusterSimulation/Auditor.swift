@@ -34,6 +34,7 @@ final class Auditor {
     private var clients = StatisticsChecker()
     private var credentials: CredentialChecker
     private var users: UserChecker
+    private var discovery: DiscoveryChecker
     private var replicas: ReplicaChecker
     /// The complete log of each shard.
     private var logs: [ShardID: [Record]] = [:]
@@ -44,6 +45,7 @@ final class Auditor {
         leases = LeaseChecker(findings)
         slots = SlotChecker(findings)
         users = UserChecker(findings)
+        discovery = DiscoveryChecker(findings)
         credentials = CredentialChecker(findings)
         replicas = ReplicaChecker(findings)
     }
@@ -97,6 +99,7 @@ final class Auditor {
         slots.observe(entry, wasGranted: leases.wasGranted)
         clients.observe(entry, wasGranted: leases.wasGranted)
         users.observe(entry)
+        if case .discovery(let command) = entry.command { discovery.observe(command, entry.outcome, in: entry.shard) }
         credentials.observe(entry)
         leases.observe(entry)
     }

@@ -88,6 +88,10 @@ package enum PlantedFault: String, CaseIterable, Sendable {
     case loseDiscoveries
     /// Every discovered user has depth 1.
     case forgetDepth
+    /// A shard applies the addition of a pass again when a new leader repeats it.
+    case forgetReceipts
+    /// A pass that is repeated takes budget again, and none is returned.
+    case forgetGrants
     /// A revert covers only the client's last second.
     case revertTooLittle
     /// An undo is acknowledged and not carried out.

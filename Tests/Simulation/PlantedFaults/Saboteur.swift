@@ -64,6 +64,11 @@ struct Saboteur {
             // The deletion then takes the title for the operator's own.
             record.title = " " + record.title
             return .dataset(.publish(record, replacing: replacing))
+        case (.forgetDepth, .discovery(.add(var additions))):
+            for index in additions.indices {
+                for group in additions[index].names.groups.indices { additions[index].names.groups[group].depth = 1 }
+            }
+            return .discovery(.add(additions))
         case (_, .inbox(let source, let first, let events)):
             return .inbox(source: source, first: first, events: events.map(change))
         default: return command
@@ -111,6 +116,8 @@ struct Saboteur {
         case (.trustOlderLists, .report, _): try tables().execute("UPDATE leases SET proven = proven | 2")
         case (.keepRevertedIDs, .report, _), (.keepRevertedIDs, .jobStep, _), (.keepRevertedIDs, .inbox, _):
             try tables().execute("UPDATE users SET flags = flags & ~2")
+        case (.forgetReceipts, .discovery(.add), _): try tables().execute("DELETE FROM discovery_receipts")
+        case (.forgetGrants, .discovery(.takeBudget), _): try tables().execute("DELETE FROM discovery_grants")
         case (.forgetMarks, .dataset(.remove), _): try tables().execute("DELETE FROM contact_marks")
         case (.forgetChanges, .inbox(_, _, let events), _):
             for case .datasetChanged(let id, let terms) in events where terms.senders?.unusable.isEmpty == false {
@@ -162,11 +169,6 @@ struct Saboteur {
         switch (fault, event) {
         case (.deleteInOneShard, .graph(.names)): return .graph(.names([]))
         case (.deleteOneName, .account(.deleted)): return .account(.pointers([]))
-        case (.loseDiscoveries, .graph(.budgetGranted(let claim, _))) where machine.shard.index % 4 == 1:
-            return .graph(.budgetGranted(claim, allowed: 0))
-        case (.forgetDepth, .graph(.found(var findings))):
-            for index in findings.indices { findings[index].depth = 1 }
-            return .graph(.found(findings))
         default: return event
         }
     }
@@ -197,6 +199,8 @@ struct Saboteur {
         case (.acceptEnded, .mayReport(let id, _, let secret, let rows, _), .refused(.leaseGone)):
             guard try lease(id)?.secret == secret else { return result }
             return .mayReport(ReportPreview(receipt: ReportReceipt(), rows: Array(rows.indices), isOver: false))
+        case (.loseDiscoveries, _, .standings(let parcels)) where machine.shard.index % 4 == 1:
+            return .standings(parcels.map { $0.map { _ in .known } })
         case (.keepVerdicts, _, .user(var user)):
             for index in user.verdicts.indices { user.verdicts[index].validTo = nil }
             return .user(user)

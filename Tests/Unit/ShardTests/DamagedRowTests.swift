@@ -212,7 +212,7 @@ struct DamagedRowTests {
         arguments: ["name = 'no name'", "account = 'none'", "source = 99999"]
     )
     func candidate(_ change: String) throws {
-        let crawl = try Crawl(shards: 1) { $0.maxDepth = 1 }
+        let crawl = try Crawl(shards: 1, stateVersion: StateVersion.sharedDeliveries) { $0.maxDepth = 1 }
         let (shards, id) = (crawl.shards, crawl.shards.ids[0])
         try crawl.list("owner", ["a"])
         try shards.apply(.jobStep)

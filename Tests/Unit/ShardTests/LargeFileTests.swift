@@ -65,7 +65,7 @@ final class LargeFileTests {
 
     @Test("a shard says that it holds deleted data until no list and no event has the name")
     func deletedData() throws {
-        let crawl = try Crawl(shards: 2) { $0.maxDepth = 1 }
+        let crawl = try Crawl(shards: 2, stateVersion: StateVersion.sharedDeliveries) { $0.maxDepth = 1 }
         let shards = crawl.shards
         func holders() throws -> [Bool] { try shards.ids.map { try shards.machine($0).holdsDeletedData() } }
         try crawl.list("owner", ["famous"])

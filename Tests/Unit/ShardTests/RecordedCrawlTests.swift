@@ -36,6 +36,9 @@ struct RecordedCrawlTests {
     @Test("the first release with shared deliveries is recorded")
     func found() { #expect(Self.versions.map(\.commit).contains("25915c2")) }
 
+    @Test("the crawl that the next release will record meets the budget and a deletion")
+    func workload() throws { _ = try crawl() }
+
     @Test("record this version", .enabled(if: RecordedVersion.new != nil))
     func record() throws {
         let shards = try crawl()
@@ -49,7 +52,7 @@ struct RecordedCrawlTests {
         try encoder.encode(logs).write(to: #require(RecordedVersion.new).file(Self.file))
     }
 
-    /// Overlapping lists, mostly with ids, that exceed the budget, a user that is deleted as a candidate, and a continuation.
+    /// Overlapping lists, mostly with ids, that exceed the budget, a user that is deleted after its look-up, and a continuation.
     private func crawl() throws -> Shards {
         let crawl = try Crawl { ($0.maxDepth, $0.dailyBudget, $0.discoverFor) = (1, 30, [.followings, .dmcheck]) }
         let (shards, owners) = (crawl.shards, (0..<6).map { "owner\($0)" })
@@ -63,8 +66,10 @@ struct RecordedCrawlTests {
                 screenName: name(owners[place]), verdict: .listed, list: ListPart(related: related))
             try crawl.report([row], lease)
         }
-        try deliverTogether(in: shards)
+        let leaders = shards.ids.map { PassRunner(in: shards, source: $0) }
+        for leader in leaders { try leader.run(steps: 3) }
         try crawl.apply(.graph(.remove(name("user8"))), at: "user8")
+        for leader in leaders { try leader.run() }
         while shards.hasPendingWork { try deliverTogether(in: shards) }
         let stopped = try crawl.discovery()
         #expect(stopped[.dailyBudget] > 0)
@@ -80,7 +85,7 @@ struct RecordedCrawlTests {
 
     /// One step of the jobs, one entry with the events of all sources, one with the acknowledgements, and a digest.
     private func deliverTogether(in shards: Shards) throws {
-        for id in shards.ids where shards.summaries[id]?.jobs == true { try shards.apply(.jobStep, to: id) }
+        try shards.stepJobs()
 
         var deliveries: [ShardID: [EventBatch]] = [:]
         for source in shards.ids {

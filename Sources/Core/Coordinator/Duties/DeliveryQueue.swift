@@ -22,6 +22,11 @@ struct DeliveryQueue: Sendable {
     /// Delivers without a slot: the events of these sources, and all that already wait for the target.
     mutating func deliverNow(from added: some Sequence<ShardID>, to target: ShardID, in agenda: inout Agenda) {
         for source in added { sources[target, default: []].append(source) }
+        deliverNow(to: target, in: &agenda)
+    }
+
+    /// Delivers the events that wait for the target, without a slot.
+    mutating func deliverNow(to target: ShardID, in agenda: inout Agenda) {
         startDelivery(to: target, inSlot: false, in: &agenda)
     }
 

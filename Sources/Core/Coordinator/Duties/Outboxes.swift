@@ -1,5 +1,6 @@
 import DequeModule
 import HashRing
+import Invariants
 import ShardMessages
 import Values
 
@@ -14,7 +15,14 @@ struct OutboxPair: Hashable, Sendable {
 /// Each pair of shards has its own channel, but the channels share log entries: the batches for one target that are due in
 /// the same turn, and the acknowledgements for one source. Events that may wait become due in rounds.
 struct Outboxes: Sendable {
-    /// The delivery state of one pair.
+    /// The delivery state of one pair. Its numbers keep this order, which the simulation checks after every change:
+    ///
+    ///     acknowledged < next <= last + 1      the source may delete | the target has | the target lacks
+    ///     lastUrgent <= lastDue <= last        sent at once | sent when a slot is free | waits for `timer`
+    ///     kept.count <= last + 1 - next        the cache has only events that the target lacks
+    ///
+    /// `isDelivering` is set from the moment that the pair is queued until its delivery or read ends. `acknowledgementDue`
+    /// is set while the pair is listed in `unacknowledged`.
     private struct Channel: Sendable {
         /// The first event that the target has not confirmed.
         var next: UInt64
@@ -36,6 +44,13 @@ struct Outboxes: Sendable {
         var drains: [(through: UInt64, operation: OperationID)] = []
 
         var isIdle: Bool { next > last && acknowledged >= last && drains.isEmpty && !isDelivering }
+
+        func checkOrder() {
+            Invariant.check(acknowledged < next && next <= last + 1, "a channel acknowledges only what was delivered")
+            Invariant.check(
+                lastUrgent <= lastDue && lastDue <= last, "only emitted events are due, and only due ones urgent")
+            Invariant.check(next + UInt64(kept.count) <= last + 1, "a channel keeps only undelivered events")
+        }
 
         /// Ends a delivery that has made progress. Returns the operations that have waited for it.
         mutating func advance(through: UInt64) -> [OperationID] {
@@ -72,6 +87,7 @@ struct Outboxes: Sendable {
     private mutating func update(_ pair: OutboxPair, _ change: (inout Channel) -> Void) {
         guard let index = channels.index(forKey: pair) else { return }
         change(&channels.values[index])
+        channels.values[index].checkOrder()
         if channels.values[index].isIdle { remove(pair) }
     }
 
@@ -157,7 +173,7 @@ struct Outboxes: Sendable {
 
     private mutating func deliver(_ pair: OutboxPair, inNextRoundOf round: Duration, in agenda: inout Agenda) {
         guard round > .zero else { return deliver(pair, in: &agenda) }
-        let shift = round * (pair.target.index / Limits.targetsInStep) / 8
+        let shift = round * (pair.target.index / Limits.targetsInStep) / Limits.stepsInRound
         let due = (agenda.now.monotonic + shift + .nanoseconds(1)).rounded(upTo: round) - shift
         channels[pair]?.timer.set(.delivery(pair), at: due, in: &agenda)
     }
@@ -179,11 +195,12 @@ struct Outboxes: Sendable {
             begins = !channel.isDelivering && channel.next <= channel.last
             if begins { channel.isDelivering = true }
         }
-        if hasUrgentEvents {
-            // If the pair already waits for a slot, this sends it now.
-            queue.deliverNow(from: repeatElement(pair.source, count: begins ? 1 : 0), to: pair.target, in: &agenda)
-        } else if begins {
-            queue.add(pair, in: &agenda)
+        switch (begins, hasUrgentEvents) {
+        case (true, true): queue.deliverNow(from: CollectionOfOne(pair.source), to: pair.target, in: &agenda)
+        case (true, false): queue.add(pair, in: &agenda)
+        // The pair may be waiting for a slot.
+        case (false, true): queue.deliverNow(to: pair.target, in: &agenda)
+        case (false, false): break
         }
     }
 

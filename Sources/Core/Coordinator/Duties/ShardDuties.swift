@@ -64,8 +64,8 @@ struct ShardDuties: Sendable {
     /// Returns whether this batch ends the shard's last job, and a ``JobCall`` has started one of them. The call may wait
     /// for that on another node. After a change of leader, it waits for a regular announcement.
     ///
-    /// Only that is worth an announcement out of turn. A crawl runs a job for each list, and announcing those would make
-    /// a list cost more with every node.
+    /// Only that is worth an announcement out of turn. Other jobs can come with each report, and announcing those would make
+    /// a report cost more with every node.
     mutating func endsAwaitedJobs(_ batch: AppliedBatch) -> Bool {
         for applied in batch.outcomes {
             if case .jobStarted = applied.outcome { hasAwaitedJob = true }

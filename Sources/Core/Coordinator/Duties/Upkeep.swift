@@ -7,6 +7,7 @@ import Values
 extension NodeState {
     mutating func scheduleUpkeep(_ shard: ShardID) {
         duties[shard.index].schedule(groups[shard].summary, in: &agenda)
+        if let summary = groups[shard].summary, leads(shard) { discovery.note(summary, in: &agenda) }
     }
 
     /// Timers run on the monotonic clock. So after the wall clock was set forward, an idle shard would start its purges
@@ -22,6 +23,21 @@ extension NodeState {
     mutating func sendSettlements(of home: ShardID) {
         for command in batches.takeSettlements(of: home) { propose(command, to: home, mayWait: true) }
         writeSources()
+    }
+
+    // MARK: Discovery
+
+    private var shardsWithWaitingLists: [ShardID] {
+        shards.filter { leads($0) && groups[$0].summary?.discoveryDue != nil }
+    }
+
+    mutating func beginDiscoveryRound() {
+        discovery.handleTimer(waiting: shardsWithWaitingLists, shards: shards.count, in: &agenda)
+    }
+
+    mutating func endDiscoveryRound(hasProgressed: Bool) {
+        discovery.endRound(hasProgressed: hasProgressed, at: now.monotonic)
+        for shard in shardsWithWaitingLists { scheduleUpkeep(shard) }
     }
 
     // MARK: The budgets of networks

@@ -26,6 +26,8 @@ enum TimedWork: Sendable {
     case expiry(ShardID)
     case purge(ShardID)
     case job(ShardID)
+    /// Begin a round of discovery.
+    case discovery
     /// A remote call has timed out.
     case call(CallID)
     /// A former leader did not report a command's outcome in time.

@@ -24,21 +24,33 @@ struct UserKeys: UsesUsers, UsesGraph, UsesIdentities {
         return holder.account == nil || isFree ? named : own
     }
 
+    /// A user, and its row if it is stored.
+    typealias Found = (user: UserReference, row: UserRow?)
+
     /// The user that an entry of a list stands for. If another account holds the name, the entry is stored under its
     /// id.
-    func user(forListed listed: UserReference) throws -> UserReference {
-        guard let (id, holder) = try conflict(of: listed) else { return listed }
+    func find(listed: UserReference) throws -> Found {
+        let holder = try users.find(listed.screenName)
+        guard let id = idBesideName(of: listed), holder?.account?.isSameAccount(as: id) != true else {
+            return (listed, holder)
+        }
         let isOthers: Bool =
             try holder.map { try $0.account != nil || nameObservations.lastCheck(of: $0)?.found == false }
             ?? (!graph.deleted.isEmpty && graph.deleted.sparesIDs(graph.key(listed.screenName)))
-        return try isOthers ? userHere(with: id) : listed
+        guard isOthers else { return (listed, holder) }
+        let own = try userHere(with: id)
+        return (own, try users.find(own.screenName))
     }
 
     /// The id of a reference and the user with its name, unless that user is known to be the same account.
     private func conflict(of named: UserReference) throws -> (id: AccountID, holder: UserRow?)? {
-        guard context.version.includes(.accounts), let id = named.accountID, !named.screenName.isID else { return nil }
+        guard let id = idBesideName(of: named) else { return nil }
         let holder: UserRow? = try users.find(named.screenName)
         return holder?.account?.isSameAccount(as: id) == true ? nil : (id, holder)
+    }
+
+    private func idBesideName(of named: UserReference) -> AccountID? {
+        context.version.includes(.accounts) && !named.screenName.isID ? named.accountID : nil
     }
 
     /// Frees a name whose user was renamed or is gone, so that it can be looked up again. The user gets `id:ID` as its

@@ -45,11 +45,13 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
     var accountReader: AccountReader { AccountReader(stores: stores) }
     var pastReader: PastReader { PastReader(stores: stores) }
     var datasetNeeds: DatasetNeeds { DatasetNeeds(stores: stores) }
+    var batches: DiscoveryBatches { DiscoveryBatches(stores: stores) }
+    var discovered: DiscoveredUsers { DiscoveredUsers(stores: stores) }
     var lists: ListSource { ListSource(stores: stores) }
 
     /// Whether a durable job waits.
     var hasJobs: Bool {
-        jobs.hasWork || graph.hasWork || revertJobs.hasWork || datasets.hasWork || accountWork.hasWork
+        jobs.hasWork || graphWork.hasWork || revertJobs.hasWork || datasets.hasWork || accountWork.hasWork
             || acceptance.hasWork || datasetPasses.hasWork
     }
 
@@ -128,7 +130,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
         return [
             try refusals.oldest()?.adding(seconds: Limits.refusalSeconds),
             buckets.exclusions.nextEnd.map(Timestamp.init(milliseconds:)), givingUp, pulse,
-            graph.ledger.nextWakeUp, discovery.nextResumption, datasetPasses.nextPeriod,
+            OldLogDiscovery(stores: stores).nextWakeUp, discovery.nextResumption, datasetPasses.nextPeriod,
         ].compactMap { $0 }.min()
     }
 

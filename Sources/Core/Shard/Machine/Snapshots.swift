@@ -89,7 +89,8 @@ extension ShardMachine {
     ///   the events in between are lost. They carry client statistics and the ends of leases.
     /// - Therefore a slot is closed if its lease's shard shows the lease as ended or never granted. Otherwise it would
     ///   count against its client's cap for ever.
-    /// - They also carry deletions, ids and discovered users. ``AccountWork`` and ``GraphWork`` repeat those.
+    /// - They also carry deletions and ids. ``AccountWork`` and ``GraphWork`` repeat those.
+    /// - A shard can lack the users that a later copy counts as discovered. ``GraphWork`` then follows the lists again.
     /// - They also carry the contacts of uploaded files, which ``FiledContacts`` hands over again.
     /// - They also carry the trust in clients and the states of aliases, which are sent again.
     /// - A dataset that some shards do not hold whole is dropped.
@@ -114,10 +115,8 @@ extension ShardMachine {
             }
         }
         let parts: [ShardParts] = machines.sorted { $0.key < $1.key }.map(\.value.parts)
-        if losesEvents {
-            try AccountWork.reconcile(parts.map(\.accountWork))
-            try GraphWork.reconcile(parts.map(\.graphWork))
-        }
+        if losesEvents { try AccountWork.reconcile(parts.map(\.accountWork)) }
+        try GraphWork.reconcile(parts.map(\.graphWork), losesEvents: losesEvents)
         try Datasets.reconcile(parts)
         let orders = try machines.keys.sorted().flatMap { try machines[$0]?.parts.revertJobs.orders() ?? [] }
         for shard in machines.keys.sorted() {

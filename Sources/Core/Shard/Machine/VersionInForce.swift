@@ -27,10 +27,11 @@ struct VersionInForce {
         static var recoveryEvents: Feature { Feature(since: StateVersion.recoveryEvents) }
         static var departuresByTies: Feature { Feature(since: StateVersion.departuresByTies) }
         static var sharedDeliveries: Feature { Feature(since: StateVersion.sharedDeliveries) }
+        static var discoveryPasses: Feature { Feature(since: StateVersion.discoveryPasses) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [
-            .relationsAndTrust, .datasets, .longHistories, .accounts, .jobs, .reach, .contacts,
+            .relationsAndTrust, .datasets, .longHistories, .accounts, .jobs, .reach, .contacts, .discoveryPasses,
         ]
     }
 

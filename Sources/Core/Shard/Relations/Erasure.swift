@@ -37,7 +37,7 @@ struct Erasure: UsesUsers, UsesGraph {
         let id: DeletedNames.Entry = try graph.deleted.entry(graph.key(account))
         var seen: Set<NameKey> = [id.state.key]
         let keys: [NameKey] = names.map(graph.key).filter { seen.insert($0).inserted }
-        for name in names { try graph.ledger.eraseCandidates(named: name) }
+        for name in names { try graph.candidates.eraseCandidates(named: name) }
         let deletion: AccountDeletion = try AccountDeletion(
             account: id.state.isDeleted ? id.state : nextState(of: id.state.key, isDeleted: true),
             names: keys.map { try nextState(of: $0, isDeleted: true) },
@@ -57,7 +57,7 @@ struct Erasure: UsesUsers, UsesGraph {
     }
 
     func remove(_ name: ScreenName) throws -> Outcome {
-        try graph.ledger.eraseCandidates(named: name)
+        try graph.candidates.eraseCandidates(named: name)
         let state = try nextState(of: graph.key(name), isDeleted: true)
         try announce([state])
         return .nameDeleted(state)

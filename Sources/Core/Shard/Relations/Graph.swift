@@ -5,17 +5,33 @@ import Values
 
 /// The lists of a shard's users: their tables, and what tasks and leases need of them.
 ///
+/// An *owner* is a user in one service. Each reading of its follows is a *list*, numbered from 1. An account is stored once for
+/// the owner, as an *entry*, however many lists contain it. This owner was read three times:
+///
+///     owner          lists        chunks of up to 32 entries
+///     ann, depth 1   1, 2, 3      chunk 0   entry   bob.example    did:plc:b   in lists 1-3
+///                                           entry   cy.example     did:plc:c   in list 1
+///                                                   cy.org         did:plc:c   in lists 2-3
+///                                 chunk 1   entry   dee.example                in list 3
+///
+/// Each line of an entry is a *form*: a name, an id or both, with the lists that gave it so. Here Cy has changed her handle.
+/// Nothing stores which list is valid. ``ListHistory`` derives that from the verdicts, so a revert changes no entry. The
+/// *witnesses* of a list are the clients that agreed on its verdict. An id counts only if as many lists gave it.
+///
 /// ``ListKind`` writes lists, ``RelationReader`` reads them, ``Discovery`` follows them and ``Erasure`` takes names
-/// out of them. ``GraphWork`` runs their commands and jobs. See the Architecture page.
+/// out of them. ``GraphWork`` runs their commands and jobs.
 final class Graph {
     static let tables =
-        ListsTable.tables + NamedRelations.tables + GraphJobs.table + DeletedNames.table + DiscoveryLedger.tables
+        ListsTable.tables + NamedRelations.tables + GraphJobs.table + DeletedNames.table + OldLogCandidates.table
+        + DiscoveryLedger.tables
 
     let lists: ListsTable
     let relations: RelationsTable
     let jobs: GraphJobs
     let deleted: DeletedNames
     let ledger: DiscoveryLedger
+    let passes: PassTables
+    let candidates: OldLogCandidates
     let skipped: SkippedLists
     let limits: ListLimits
     let tombstones: Tombstones
@@ -45,6 +61,8 @@ final class Graph {
         deleted = try DeletedNames(context)
         limits = ListLimits(sql: sql)
         ledger = try DiscoveryLedger(context, sql)
+        passes = try PassTables(context, ledger: ledger)
+        candidates = OldLogCandidates(sql)
         skipped = SkippedLists(sql: sql, ledger: ledger)
         isInUse = try context.load("lists") ?? false
     }
@@ -165,9 +183,6 @@ final class Graph {
     func takeEndedLeases() -> [Lease] { ended.isEmpty ? [] : exchange(&ended, with: []) }
 
     // MARK: Jobs
-
-    /// Whether ``GraphWork/step()`` has work to do now.
-    var hasWork: Bool { jobs.erasureCount > 0 || (jobs.discoveryCount > 0 && ledger.maySend) }
 
     /// Visits a job's chunks until the entry has touched enough rows. Returns the next cursor, or `nil` at the end.
     func visitChunks(of job: GraphJob, _ rows: inout Int, _ visit: (EntryChunk) throws -> Void) throws -> Int64? {

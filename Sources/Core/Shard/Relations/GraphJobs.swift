@@ -10,14 +10,12 @@ struct GraphJob {
         /// After that: tells all shards of the other earlier deletions.
         case announceDeletions = 2
         case eraseName = 3, eraseOwner = 4, dropList = 5
-        /// Sends the names of a list to their shards.
+        /// A list that waits for ``DiscoveryBatches``.
         case followList = 6
         /// The same, for a list that was followed before.
         case followListAgain = 7
-        /// Queues the lists of one service that a limit has stopped. It comes last, so few of them wait at a time.
+        /// Queues the lists of one service that a limit has stopped. It pauses while many wait.
         case findStoppedLists = 8
-
-        var isDiscovery: Bool { self == .followList || self == .followListAgain || self == .findStoppedLists }
     }
 
     var kind: Kind
@@ -40,8 +38,12 @@ final class GraphJobs {
         """
 
     private let sql: StatementCache
-    private(set) var discoveryCount = 0
     private(set) var erasureCount = 0
+    private(set) var waitingLists: Int = 0
+    /// The jobs of the kind `findStoppedLists`.
+    private(set) var searchCount: Int = 0
+
+    var discoveryCount: Int { waitingLists + searchCount }
 
     init(_ sql: StatementCache) throws {
         self.sql = sql
@@ -78,13 +80,27 @@ final class GraphJobs {
         }
     }
 
-    func first() throws -> GraphJob? {
-        try sql.first("SELECT * FROM graph_jobs ORDER BY kind, subject, list") {
-            try GraphJob(kind: $0[0], subject: $0[1], listNumber: $0.count(2), cursor: $0[3])
-        }
+    /// The next job of this kind or a later one.
+    func first(from kind: GraphJob.Kind = .findReturnedUsers) throws -> GraphJob? {
+        try sql.first("SELECT * FROM graph_jobs WHERE kind >= ? ORDER BY kind, subject, list", kind, read: Self.job)
+    }
+
+    /// The next lists to follow.
+    func firstLists(_ limit: Int) throws -> [GraphJob] {
+        try sql.all(
+            "SELECT * FROM graph_jobs WHERE kind BETWEEN ? AND ? ORDER BY kind, subject, list LIMIT ?",
+            GraphJob.Kind.followList, GraphJob.Kind.followListAgain, limit, read: Self.job)
+    }
+
+    private static func job(_ row: StoredRow) throws -> GraphJob {
+        try GraphJob(kind: row[0], subject: row[1], listNumber: row.count(2), cursor: row[3])
     }
 
     private func count(_ kind: GraphJob.Kind, _ change: Int) {
-        if kind.isDiscovery { discoveryCount += change } else { erasureCount += change }
+        switch kind {
+        case .findReturnedUsers, .announceDeletions, .eraseName, .eraseOwner, .dropList: erasureCount += change
+        case .followList, .followListAgain: waitingLists += change
+        case .findStoppedLists: searchCount += change
+        }
     }
 }

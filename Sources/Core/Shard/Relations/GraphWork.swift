@@ -7,12 +7,14 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
 
     private var erasure: Erasure { Erasure(stores: stores) }
     private var discovery: Discovery { Discovery(stores: stores) }
+    private var batches: DiscoveryBatches { DiscoveryBatches(stores: stores) }
     private var discovered: DiscoveredUsers { DiscoveredUsers(stores: stores) }
+    private var oldLog: OldLogDiscovery { OldLogDiscovery(stores: stores) }
     private var deleting: DeletingUsers { DeletingUsers(stores: stores) }
 
-    /// Hands the lists that this log entry has decided to discovery, and asks for the budget of the names that it has found.
+    /// Hands the lists that this log entry has decided to discovery.
     func finishEntry() throws {
-        try discovered.sendClaims()
+        try oldLog.sendClaims()
         let changed: (lists: [OwnerID], skipping: [OwnerID]) = graph.takeChanged()
         for id in changed.lists {
             if let owner = try graph.lists.owner(id) { try discovery.followCurrentList(of: owner) }
@@ -42,21 +44,38 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
         switch event {
         case .listsInUse: try graph.beginUse()
         case .names(let states): try erasure.adopt(states)
-        case .found(let findings):
-            try graph.beginUse()
-            try discovered.receive(findings, from: source)
-        case .settled(let settlements): try discovery.record(settlements)
-        case .budgetAsked(let claim):
-            try graph.send(.budgetGranted(claim, allowed: graph.ledger.spend(claim)), to: source)
-        case .budgetGranted(let claim, let allowed): try discovered.admit(claim, allowed: allowed)
+        case .found, .settled, .budgetAsked, .budgetGranted: try oldLog.take(event, from: source)
         }
+    }
+
+    func apply(_ command: DiscoveryCommand) throws -> Outcome {
+        guard context.version.includes(.discoveryPasses) else { return .refused(.notConfigured) }
+        switch command {
+        case .beginBatch(let chunks): try batches.begin(chunks: chunks)
+        case .takeBudget(let requests): return .budgetGrants(try requests.map(graph.passes.grant))
+        case .add(let additions): return .additionReceipts(try additions.map(discovered.apply))
+        case .returnBudget(let returns): try returns.forEach(graph.passes.close)
+        case .endPass(let end): try batches.apply(end)
+        }
+        return .done
+    }
+
+    /// Whether ``step()`` has work to do now.
+    var hasWork: Bool { firstRunnableKind != nil }
+
+    /// The next step takes the first job of this kind or a later one. Waiting lists are no work for a step: the leader takes them.
+    private var firstRunnableKind: GraphJob.Kind? {
+        if graph.jobs.erasureCount > 0 { return .findReturnedUsers }
+        guard context.version.includes(.discoveryPasses) else { return oldLog.hasWork ? .followList : nil }
+        let maySearch = !graph.ledger.isPaused && graph.jobs.waitingLists < Limits.listsQueuedAhead
+        return graph.jobs.searchCount > 0 && maySearch ? .findStoppedLists : nil
     }
 
     /// Advances jobs by about ``Limits/rowsPerEntry`` rows.
     func step() throws {
         var rows = 0
         var findings: [ShardID: [GraphEvent.Finding]] = [:]
-        while rows < Limits.rowsPerEntry, graph.hasWork, var job = try graph.jobs.first() {
+        while rows < Limits.rowsPerEntry, let kind = firstRunnableKind, var job = try graph.jobs.first(from: kind) {
             rows += 1
             let cursor: Int64? =
                 switch job.kind {
@@ -65,20 +84,22 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
                 case .eraseName: try erasure.erase(name: job.subject, &rows) ? nil : 0
                 case .eraseOwner: try graph.visitChunks(of: job, &rows, erasure.erase)
                 case .dropList: try graph.visitChunks(of: job, &rows) { try erasure.drop(job.listNumber, from: $0) }
-                case .followList, .followListAgain: try discovery.collect(job, into: &findings, &rows)
+                case .followList, .followListAgain: try oldLog.collect(job, into: &findings, &rows)
                 case .findStoppedLists: try discovery.findStoppedList(job, &rows)
                 }
             job.cursor = cursor ?? 0
             if cursor == nil { try graph.jobs.finish(job) } else { try graph.jobs.save(job) }
         }
-        for (shard, found) in findings.sorted(by: { $0.key < $1.key }) { try graph.send(.found(found), to: shard) }
+        try oldLog.send(findings)
         if graph.jobs.discoveryCount == 0 { graph.ledger.flow.due = nil }
     }
 
-    /// Repeats the effects of events that a backup lost. Every shard learns of every deletion, and discovery goes over
-    /// the current lists again. O(deleted names × shards + owners).
-    static func reconcile(_ shards: [GraphWork]) throws {
-        guard shards.contains(where: \.graph.isInUse) else { return }
+    /// Repeats the effects of the events and additions that a backup lost. Every shard learns of every deletion, and
+    /// discovery goes over the current lists again. O(deleted names × shards + owners).
+    static func reconcile(_ shards: [GraphWork], losesEvents: Bool) throws {
+        let losesAdditions = try PassTables.reconcile(shards.map(\.graph.passes))
+        guard losesEvents || losesAdditions, shards.contains(where: \.graph.isInUse) else { return }
+
         let states = try shards.reduce(into: Set<NameState>()) { $0.formUnion(try $1.graph.deleted.all()) }
             .sorted { ($0.key, $0.version) < ($1.key, $1.version) }
         for work in shards {

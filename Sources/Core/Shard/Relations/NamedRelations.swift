@@ -114,19 +114,30 @@ struct NamedRelations {
         try sql.run("REPLACE INTO related_accounts VALUES(?, ?, ?, ?)", list.owner, name, list.number, account.text)
     }
 
-    /// Returns the account id that a list gave for a name. Deletes it and those of earlier lists.
+    /// The account id that a list gave for a name.
     ///
     /// Lists agree by their names alone, and a wrong id would make every check of the user fail. So there is no id
     /// unless `witnesses` lists gave the same.
-    func takeAccount(_ name: NameKey, in list: ListID, witnesses: Int) throws -> AccountID? {
+    func account(of name: NameKey, in list: ListID, witnesses: Int) throws -> AccountID? {
         let given: [(list: Int, account: AccountID)] = try sql.all(
             "SELECT list, account FROM related_accounts WHERE owner = ? AND name = ? AND list <= ?",
             list.owner, name, list.number
         ) { try ($0[0], $0[1]) }
-        try sql.run(
-            "DELETE FROM related_accounts WHERE owner = ? AND name = ? AND list <= ?", list.owner, name, list.number)
         guard let account = given.first(where: { $0.list == list.number })?.account else { return nil }
         return given.count { $0.account == account } >= witnesses ? account : nil
+    }
+
+    /// Returns that id, and deletes it and those of earlier lists.
+    func takeAccount(_ name: NameKey, in list: ListID, witnesses: Int) throws -> AccountID? {
+        let account = try account(of: name, in: list, witnesses: witnesses)
+        try sql.run(
+            "DELETE FROM related_accounts WHERE owner = ? AND name = ? AND list <= ?", list.owner, name, list.number)
+        return account
+    }
+
+    /// Deletes the ids of a list, and those of earlier lists.
+    func forgetAccounts(upTo list: ListID) throws {
+        try sql.run("DELETE FROM related_accounts WHERE owner = ? AND list <= ?", list.owner, list.number)
     }
 
     /// Deletes the ids that wait for names which have left their lists.

@@ -54,6 +54,11 @@ final class DoubtsTable {
             revert)
     }
 
+    func exist(about uid: Int64, includingID: Bool) throws -> Bool {
+        try !isKnownToBeEmpty
+            && sql.exists("SELECT 1 FROM doubts WHERE uid = ? AND (target != '' OR ?)", uid, includingID)
+    }
+
     /// Removes the doubts about a user's tasks.
     func clear(_ uid: Int64, includingID: Bool) throws {
         guard !isKnownToBeEmpty else { return }

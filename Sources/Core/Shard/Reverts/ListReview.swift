@@ -31,7 +31,7 @@ struct ListReview: UsesChannels, UsesGraph {
     func begin(_ stage: ReviewStage?) { graph.ledger.isPaused = stage == .doubting || stage == .claiming }
 
     /// Whether names are under way. A doubt must not overtake the discovery of its user, nor a claim the doubt.
-    var isWaiting: Bool { graph.ledger.isPaused && graph.ledger.flow.inFlight > 0 }
+    var isWaiting: Bool { graph.ledger.isPaused && (graph.passes.listsInBatch > 0 || graph.ledger.flow.inFlight > 0) }
 
     /// One bounded step. Returns whether the stage is finished in this shard.
     func step(_ progress: inout Progress, of revert: RevertID) throws -> Bool {

@@ -22,7 +22,7 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoub
     func take(_ listed: [UserReference], of service: ServiceName, doubtedBy revert: RevertID?) throws {
         var restored: Int64 = 0
         for entry in listed {
-            guard let user = try users.find(keys.user(forListed: entry).screenName) else { continue }
+            guard let user = try keys.find(listed: entry).row else { continue }
             guard let revert else {
                 try claim(user, as: entry.accountID)
                 if user.marks.contains(.withdrawn), try markAgain(user) { restored += 1 }
@@ -33,7 +33,13 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoub
                 try doubts.add(user.uid, target, revert.rawValue, service)
             }
         }
-        if restored > 0 { channels.emit(.review(.budgetReturned(service, -restored)), to: DiscoveryLedger.budgetShard) }
+        if restored > 0 { channels.emit(.review(.budgetReturned(service, -restored)), to: .budgets) }
+    }
+
+    /// Whether ``claim(_:as:)`` would change anything.
+    func isInDoubt(_ user: UserRow, as account: AccountID?) throws -> Bool {
+        let restoresID = account != nil && account == user.past.withdrawnID
+        return try restoresID || doubts.exist(about: user.uid, includingID: account == user.account)
     }
 
     /// Notes that a valid list contains the user, so that it is not withdrawn.
@@ -100,7 +106,7 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoub
             try withdrawTask(task, of: user)
         }
         for (service, count) in refunds.sorted(by: { $0.key < $1.key }) {
-            channels.emit(.review(.budgetReturned(service, count)), to: DiscoveryLedger.budgetShard)
+            channels.emit(.review(.budgetReturned(service, count)), to: .budgets)
         }
         try doubts.checkIfEmpty()
     }

@@ -85,10 +85,12 @@ final class UsersTable {
     ///
     /// - Parameter wasDeleted: whether it is counted among the deleted users until now.
     /// - Returns: `false` when the name is there already; nothing changed then.
-    func add(_ user: UserReference, last: TaskKey?, generation: Int64, wasDeleted: Bool) throws -> Bool {
+    func add(_ user: UserReference, last: TaskKey?, generation: Int64, wasDeleted: Bool, marks: UserMarks = []) throws
+        -> Bool
+    {
         let added: Int = try sql.run(
-            "INSERT INTO users VALUES(?, ?, ?, ?, ?, ?, 0) ON CONFLICT DO NOTHING", nextUID, user.screenName,
-            user.accountID, context.now, last?.rawValue ?? 0, generation)
+            "INSERT INTO users VALUES(?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING", nextUID, user.screenName,
+            user.accountID, context.now, last?.rawValue ?? 0, generation, marks.rawValue)
         guard added == 1 else { return false }
         nextUID += 1
         totals.addUsers(1, of: user.screenName.platform)

@@ -105,6 +105,7 @@ package indirect enum Command: Hashable, Sendable {
     case reportedJob(JobID, Marking, olderThan: Timestamp?)
     case deleteUser(ScreenName)
     case graph(GraphCommand)
+    case discovery(DiscoveryCommand)
     case dataset(DatasetCommand)
     /// Deletes the account with this id, under a name that need not have a user.
     case deleteAccount(ScreenName, AccountID)
@@ -150,6 +151,7 @@ extension Command {
         case .dataset(let command): Needs(version: command.stateVersion)
         case .skipEvents: Needs(version: StateVersion.recoveryEvents)
         case .inboxes, .outboxesDelivered: Needs(version: StateVersion.sharedDeliveries)
+        case .discovery: Needs(version: StateVersion.discoveryPasses)
         case .vouch: Needs(version: StateVersion.roots)
         case .deleteAccount, .adoptDeletion: Needs(version: StateVersion.accounts)
         case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted,
@@ -173,7 +175,7 @@ extension Command {
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
             .addKnown, .mark, .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse,
             .release, .keepSources, .revert, .undoRevert, .graph, .dataset, .reportedJob, .deleteAccount,
-            .adoptDeletion, .vouch, .skipEvents, .inboxes, .outboxesDelivered:
+            .adoptDeletion, .vouch, .skipEvents, .inboxes, .outboxesDelivered, .discovery:
             nil
         }
     }
@@ -204,7 +206,7 @@ private struct CommandField: Numbered {
         case grant = 46, fence = 47, cancel = 48, report = 49, renew = 50, giveBack = 51, lapse = 52, release = 53
         case graph = 60, addKnown = 70, revert = 80, undoRevert = 81, dataset = 90, reportedJob = 100
         case deleteAccount = 110, adoptDeletion = 111, vouch = 120, skipEvents = 121
-        case inboxes = 122, outboxesDelivered = 123
+        case inboxes = 122, outboxesDelivered = 123, discovery = 124
     }
 
     func write(to writer: inout ByteWriter) {
@@ -261,6 +263,7 @@ private struct CommandField: Numbered {
         case .deleteAccount(let name, let account): writer.message(Tag.deleteAccount, name, account)
         case .adoptDeletion(let deletion): writer.value(Tag.adoptDeletion, deletion)
         case .graph(let command): writer.value(Tag.graph, command)
+        case .discovery(let command): writer.value(Tag.discovery, command)
         case .dataset(let command): writer.value(Tag.dataset, command)
         case .grant(let order): writer.value(Tag.grant, order)
         case .fence(let lease, let client): writer.message(Tag.fence, lease, client)
@@ -326,6 +329,7 @@ private struct CommandField: Numbered {
         case .deleteAccount: command = try .deleteAccount(payload.field(1), payload.field(2))
         case .adoptDeletion: command = try .adoptDeletion(payload.value())
         case .graph: command = try .graph(payload.value())
+        case .discovery: command = try .discovery(payload.value())
         case .dataset: command = try .dataset(payload.value())
         case .grant: command = try .grant(payload.value())
         case .fence: command = try .fence(payload.field(1), client: payload.field(2))

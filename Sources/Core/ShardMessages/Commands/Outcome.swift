@@ -30,6 +30,10 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
     case nameDeleted(NameState)
     /// An account was deleted that any shard may know by its id or by another name.
     case accountDeleted(AccountDeletion)
+    /// One for each request.
+    case budgetGrants([BudgetGrant])
+    /// One for each addition.
+    case additionReceipts([AdditionReceipt])
     case dataset(DatasetStep)
     /// The job's number in this shard.
     case jobStarted(UInt64)
@@ -46,7 +50,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case done = 1, refused = 2, digest = 3, jobStep = 4, inbox = 5, registered = 20, reserved = 21, asked = 22
         case ending = 23, added = 40, marked = 41, rechecked = 42, jobStarted = 43, granted = 44
         case nothingToGrant = 45, fenced = 46, reported = 47, renewed = 48, nameDeleted = 60, revert = 80
-        case dataset = 90, accountDeleted = 110, inboxes = 122
+        case dataset = 90, accountDeleted = 110, inboxes = 122, budgetGrants = 124, additionReceipts = 125
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -67,6 +71,8 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case .rechecked(let tally): writer.value(Tag.rechecked, tally)
         case .nameDeleted(let state): writer.value(Tag.nameDeleted, state)
         case .accountDeleted(let deletion): writer.value(Tag.accountDeleted, deletion)
+        case .budgetGrants(let grants): writer.value(Tag.budgetGrants, grants)
+        case .additionReceipts(let receipts): writer.value(Tag.additionReceipts, receipts)
         case .dataset(let step): writer.value(Tag.dataset, step)
         case .jobStarted(let number): writer.value(Tag.jobStarted, number)
         case .granted(let lease): writer.value(Tag.granted, lease)
@@ -96,6 +102,8 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case .rechecked: self = try .rechecked(payload.value())
         case .nameDeleted: self = try .nameDeleted(payload.value())
         case .accountDeleted: self = try .accountDeleted(payload.value())
+        case .budgetGrants: self = try .budgetGrants(payload.value())
+        case .additionReceipts: self = try .additionReceipts(payload.value())
         case .dataset: self = try .dataset(payload.value())
         case .jobStarted: self = try .jobStarted(payload.value())
         case .granted: self = try .granted(payload.value())

@@ -44,6 +44,12 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     case job(JobID)
     case account(AccountQuery)
     case past(PastQuery)
+    /// The names in the lists that discovery works on in this shard.
+    case batchNames
+    /// What each of these found names means for this shard.
+    case standings([NameParcel])
+    /// The services whose budget is gone for today, with no open grant that could return any.
+    case usedUpBudgets
 
     // The whole shard
     case audit(AuditQuery)
@@ -59,7 +65,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case mayRegister = 8, mayUnregister = 9, lease = 20, leaseAsGranted = 21, leases = 22, users = 23
         case user = 24, events = 25, counts = 26, export = 27, mayRenew = 28, mayReport = 29, outbox = 40
         case statistics = 41, digest = 42, relations = 60, audit = 80, dataset = 90, job = 100, account = 110
-        case past = 130, appliedIndex = 131
+        case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -104,6 +110,9 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .dataset(let query): writer.value(Tag.dataset, query)
         case .job(let id): writer.value(Tag.job, id)
         case .account(let query): writer.value(Tag.account, query)
+        case .usedUpBudgets: writer.message(Tag.usedUpBudgets)
+        case .batchNames: writer.message(Tag.batchNames)
+        case .standings(let parcels): writer.value(Tag.standings, parcels.encoded())
         case .past(let query): writer.value(Tag.past, query)
         case .audit(let query): writer.value(Tag.audit, query)
         case .outbox(let target, let after, let limit): writer.message(Tag.outbox, target, after, limit)
@@ -144,6 +153,9 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .job: self = try .job(payload.value())
         case .account: self = try .account(payload.value())
         case .past: self = try .past(payload.value())
+        case .usedUpBudgets: self = .usedUpBudgets
+        case .batchNames: self = .batchNames
+        case .standings: self = try .standings([NameParcel](encoded: payload.value()))
         case .outbox: self = try .outbox(target: payload.field(1), after: payload.field(2), limit: payload.field(3))
         case .appliedIndex: self = .appliedIndex
         case .statistics: self = .statistics
@@ -180,6 +192,11 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
     case job(JobProgress?)
     case account(AccountMatches)
     case past(PastResult)
+    /// `nil` if the shard has no batch.
+    case batchNames(BatchNames?)
+    /// One list for each parcel.
+    case standings([[NameStanding]])
+    case usedUpBudgets([ServiceName])
     case audit(AuditResult)
     case outbox(first: UInt64, events: [OutboxEvent])
     case statistics(ShardStatistics)
@@ -191,7 +208,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case openWork = 8, registration = 9, lease = 20, leases = 21, users = 22, user = 23, events = 24
         case counts = 25, export = 26, mayReport = 27, outbox = 40, statistics = 41, digest = 42, relations = 60
         case audit = 80, dataset = 90, job = 100, account = 110
-        case past = 130, appliedIndex = 131
+        case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -217,6 +234,9 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .dataset(let result): writer.value(Tag.dataset, result)
         case .job(let progress): writer.message(Tag.job, progress)
         case .account(let matches): writer.value(Tag.account, matches)
+        case .usedUpBudgets(let services): writer.value(Tag.usedUpBudgets, services.encoded())
+        case .batchNames(let names): writer.message(Tag.batchNames, names)
+        case .standings(let standings): writer.value(Tag.standings, standings.encoded())
         case .past(let result): writer.value(Tag.past, result)
         case .audit(let result): writer.value(Tag.audit, result)
         case .outbox(let first, let events):
@@ -256,6 +276,9 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .job: self = try .job(payload.field(1))
         case .account: self = try .account(payload.value())
         case .past: self = try .past(payload.value())
+        case .usedUpBudgets: self = try .usedUpBudgets([ServiceName](encoded: payload.value()))
+        case .batchNames: self = try .batchNames(payload.field(1))
+        case .standings: self = try .standings([[NameStanding]](encoded: payload.value()))
         case .outbox: self = try .outbox(first: payload.field(1), events: payload.repeated(2))
         case .appliedIndex: self = try .appliedIndex(payload.value())
         case .statistics: self = try .statistics(payload.value())
@@ -274,6 +297,7 @@ extension Query {
         case .dataset(let query): query.needs
         case .past(let query): query.needs
         case .appliedIndex: Needs(version: StateVersion.reach)
+        case .batchNames, .standings, .usedUpBudgets: Needs(version: StateVersion.discoveryPasses)
         case .job: Needs(version: StateVersion.longHistories)
         case .account: Needs(version: StateVersion.accounts)
         case .audit(.origin(let name, let service, _)) where name.isID: .users([name], service: service)

@@ -16,6 +16,8 @@ package struct ShardSummary: Hashable, Sendable {
     package var jobs: Bool
     /// When ``Command/purge`` next has work to do.
     package var nextPurge: Timestamp?
+    /// When discovery should take up the lists that wait.
+    package var discoveryDue: Timestamp?
 
     /// The grantable work of one service and lane.
     package struct Readiness: Hashable, Sendable, PackedRecord {
@@ -35,13 +37,15 @@ package struct ShardSummary: Hashable, Sendable {
     }
 
     package init(
-        applied: UInt64, time: Timestamp, ready: [Readiness], jobs: Bool, nextPurge: Timestamp?
+        applied: UInt64, time: Timestamp, ready: [Readiness], jobs: Bool, nextPurge: Timestamp?,
+        discoveryDue: Timestamp? = nil
     ) {
         self.applied = applied
         self.time = time
         self.ready = ready
         self.jobs = jobs
         self.nextPurge = nextPurge
+        self.discoveryDue = discoveryDue
     }
 }
 

@@ -36,7 +36,7 @@ extension PlantedFault {
         case .loseEarlierParts, .completeOnGiveBack, .keepRelationsOpen: "whole lists"
         case .loseIncoming: "both directions"
         case .deleteInOneShard: "deletion"
-        case .loseDiscoveries, .forgetDepth: "discovery"
+        case .loseDiscoveries, .forgetDepth, .forgetReceipts, .forgetGrants: "discovery"
         case .revertTooLittle, .ignoreUndo: "revert"
         case .openUnasked: "violated: a file opens only"
         case .loseRows: "datasets: in an export"
@@ -68,6 +68,8 @@ extension PlantedFault {
         case .acceptPartsAgain, .loseEarlierParts, .completeOnGiveBack, .keepRelationsOpen, .loseIncoming,
             .deleteInOneShard, .loseDiscoveries, .forgetDepth, .revertTooLittle, .ignoreUndo:
             .random("crawl", .shortened(.crawl))
+        case .forgetReceipts, .forgetGrants:
+            Detector(name: "InterruptedCrawl", lastSeed: 10) { try InterruptedCrawl(seed: $0, fault: $1).run() }
         case .loseRows: .random("datasets", .shortened(.datasets))
         case .dropNameless, .trustOlderLists, .forgetNewNames, .deleteOneName, .keepRevertedIDs:
             .random("accounts", .shortened(.accounts))

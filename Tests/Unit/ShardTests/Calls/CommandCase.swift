@@ -9,7 +9,7 @@ enum CommandCase: CallCase {
     case quarantine, reinstate, vouch, keepSources
     case graph, dataset, reportedJob, deleteAccount, adoptDeletion
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
-    case addKnown, skipEvents
+    case addKnown, skipEvents, discovery
     case lapse, release
 
     init(_ value: Command) {
@@ -50,6 +50,7 @@ enum CommandCase: CallCase {
         case .deleteUser: self = .deleteUser
         case .reportedJob: self = .reportedJob
         case .graph: self = .graph
+        case .discovery: self = .discovery
         case .dataset: self = .dataset
         case .grant: self = .grant
         case .fence: self = .fence
@@ -111,6 +112,7 @@ enum CommandCase: CallCase {
         case .graph:
             [.block(Sample.longName, true), .remove(Sample.longName), .adopt(Sample.nameState), .discover(.followings)]
                 .map(Command.graph)
+        case .discovery: DiscoverySample.commands.map { .discovery($0) }
         case .dataset: DatasetSample.commands.map { .dataset($0) }
         case .grant:
             Lane.allCases.map {

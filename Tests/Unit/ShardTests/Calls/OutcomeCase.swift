@@ -3,7 +3,7 @@ import ShardMessages
 enum OutcomeCase: CallCase {
     case done, refused, digest, jobStep, inbox, inboxes, registered, reserved, asked, ending
     case nameDeleted, accountDeleted, dataset
-    case revert
+    case revert, budgetGrants, additionReceipts
     case added, marked, rechecked, jobStarted, granted, nothingToGrant, fenced, reported, renewed
 
     init(_ value: Outcome) {
@@ -23,6 +23,8 @@ enum OutcomeCase: CallCase {
         case .rechecked: self = .rechecked
         case .nameDeleted: self = .nameDeleted
         case .accountDeleted: self = .accountDeleted
+        case .budgetGrants: self = .budgetGrants
+        case .additionReceipts: self = .additionReceipts
         case .dataset: self = .dataset
         case .jobStarted: self = .jobStarted
         case .granted: self = .granted
@@ -37,6 +39,8 @@ enum OutcomeCase: CallCase {
     var samples: [Outcome] {
         switch self {
         case .done: [.done]
+        case .budgetGrants: [.budgetGrants([]), .budgetGrants([DiscoverySample.grant])]
+        case .additionReceipts: [.additionReceipts([DiscoverySample.receipt, DiscoverySample.receipt])]
         case .dataset: [.dataset(DatasetStep()), .dataset(DatasetStep(begun: DatasetSample.id, next: 0))]
         case .refused: RefusalCase.allSamples.map { .refused($0) }
         case .digest: [.digest([]), .digest([UInt8](0...255))]

@@ -4,7 +4,8 @@ import Values
 enum QueryCase: CallCase {
     case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork
     case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
-    case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex
+    case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex, batchNames, standings,
+        usedUpBudgets
 
     init(_ value: Query) {
         switch value {
@@ -36,6 +37,9 @@ enum QueryCase: CallCase {
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .appliedIndex: self = .appliedIndex
+        case .batchNames: self = .batchNames
+        case .usedUpBudgets: self = .usedUpBudgets
+        case .standings: self = .standings
         case .digest: self = .digest
         }
     }
@@ -87,6 +91,9 @@ enum QueryCase: CallCase {
         case .statistics: [.statistics]
         case .digest: [.digest]
         case .appliedIndex: [.appliedIndex]
+        case .batchNames: [.batchNames]
+        case .usedUpBudgets: [.usedUpBudgets]
+        case .standings: [.standings([]), .standings([DiscoverySample.parcel])]
         }
     }
 }
@@ -94,7 +101,8 @@ enum QueryCase: CallCase {
 enum QueryResultCase: CallCase {
     case refused, authenticated, mayLease, registration, client, clients, activity, slots, openWork
     case lease, leases, mayReport, users, user, events, counts, export, relations
-    case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex
+    case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex, batchNames, standings,
+        usedUpBudgets
 
     init(_ value: QueryResult) {
         switch value {
@@ -124,6 +132,9 @@ enum QueryResultCase: CallCase {
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .appliedIndex: self = .appliedIndex
+        case .batchNames: self = .batchNames
+        case .usedUpBudgets: self = .usedUpBudgets
+        case .standings: self = .standings
         case .digest: self = .digest
         }
     }
@@ -157,6 +168,9 @@ enum QueryResultCase: CallCase {
         case .audit: RevertSample.results.map { .audit($0) }
         case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]
         case .appliedIndex: [.appliedIndex(900)]
+        case .usedUpBudgets: [.usedUpBudgets([]), .usedUpBudgets([Sample.service, .followings])]
+        case .batchNames: [.batchNames(nil), .batchNames(DiscoverySample.batch)]
+        case .standings: [.standings([[], NameStanding.allCases])]
         case .digest: [.digest([]), .digest([UInt8](0...255))]
         }
     }

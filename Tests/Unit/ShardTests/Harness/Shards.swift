@@ -18,6 +18,8 @@ final class Shards {
     var now = Timestamp(milliseconds: 1_700_000_000_000)
     private(set) var clocks = ClockHistory()
     var random: SplitMix64
+    /// Passes of discovery whose leader was deposed, and may still go on.
+    var formerLeaders: [PassRunner] = []
     /// The settings of the service under test.
     var service = ServiceSettings()
     private let folder: String?
@@ -56,10 +58,20 @@ final class Shards {
         machines[id]?.follow(RefusalCheck())
     }
 
+    /// Restores a backup that has these earlier copies, and the present state of the other shards.
+    func restore(_ copies: [ShardID: [UInt8]]) throws {
+        for (id, copy) in copies { try load(copy, into: id) }
+        formerLeaders = []
+        try ShardMachine.reconcile(machines)
+        for id in ids { summaries[id] = try machine(id).summary() }
+    }
+
     func close() { machines = [:] }
 
-    /// Whether a shard has a job or an unacknowledged event.
-    var hasPendingWork: Bool { summaries.contains { $1.jobs || !machine($0).channels.heads.isEmpty } }
+    /// Whether a shard has a job, a waiting list or an unacknowledged event.
+    var hasPendingWork: Bool {
+        summaries.contains { $1.jobs || $1.discoveryDue != nil || !machine($0).channels.heads.isEmpty }
+    }
 
     subscript(_ number: Int) -> ShardMachine { machine(ids[number - 1]) }
 

@@ -55,7 +55,7 @@ final class ReachWorld {
 
     func settle() throws {
         while shards.hasPendingWork {
-            for id in shards.ids where shards.summaries[id]?.jobs == true { try shards.apply(.jobStep, to: id) }
+            try shards.stepJobs()
             try shards.deliverCarelessly()
         }
     }

@@ -78,7 +78,7 @@ final class Crawl {
     /// Runs jobs and delivers events, some of them late or twice, until nothing is left.
     func settle() throws {
         while shards.hasPendingWork {
-            for id in shards.ids where shards.summaries[id]?.jobs == true { try shards.apply(.jobStep, to: id) }
+            try shards.stepJobs()
             try shards.deliverCarelessly()
         }
     }

@@ -64,9 +64,13 @@ struct DiscoveryTests {
         #expect(try crawl.shards.counts().pending == 20)
     }
 
-    @Test("names from several shards in one entry share a claim, count once if it is repeated, and keep the budget")
+    @Test(
+        "in an old log, names from several shards in one entry share a claim, count once if it is repeated, and keep the budget"
+    )
     func N2_sharedEntry() throws {
-        let crawl = try Crawl(shards: 4) { ($0.maxDepth, $0.dailyBudget, $0.discoverFor) = (1, 50, [.dmcheck]) }
+        let crawl = try Crawl(shards: 4, stateVersion: StateVersion.sharedDeliveries) {
+            ($0.maxDepth, $0.dailyBudget, $0.discoverFor) = (1, 50, [.dmcheck])
+        }
         let (shards, owners) = (crawl.shards, (0..<8).map { "owner\($0)" })
         let leases = try owners.map { try crawl.lease($0) }
         for (place, lease) in leases.enumerated() {
@@ -154,12 +158,13 @@ struct DiscoveryTests {
         #expect(found[0] != nil && found[2] != nil)
     }
 
-    @Test("a shard stops sending names while too many are unanswered")
-    func window() throws {
+    @Test("a long list is followed in several batches")
+    func longList() throws {
         let crawl = try Crawl { ($0.maxDepth, $0.maxConnections) = (1, 5000) }
         try crawl.list("a", Crawl.names(0..<4000))
-        while try crawl.apply(.jobStep, at: "a") == .jobStep(more: true) {}
-        #expect(try crawl.discovery().underWay < Limits.discoveryWindow + Limits.rowsPerEntry)
+        try PassRunner(in: crawl.shards, source: crawl.shards.shard(of: name("a"))).run()
+        let first = try crawl.discovery().discovered
+        #expect((1...PassRunner.chunksPerBatch * Limits.namesPerChunk).contains(first))
         try crawl.settle()
         #expect(try crawl.discovery().discovered == 4000)
     }

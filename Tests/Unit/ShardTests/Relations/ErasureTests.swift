@@ -22,17 +22,22 @@ struct ErasureTests {
         #expect(try crawl.rows(in: "relations", "related_names", "graph_jobs") == 0)
     }
 
-    @Test("I5: discovery does not bring a name back, at whichever step it is deleted", arguments: 0..<4)
-    func I5_duringDiscovery(_ deliveries: Int) throws {
-        let crawl = try Crawl { $0.maxDepth = 1 }
+    @Test(
+        "I5: discovery does not bring a name back, at whichever step it is deleted", arguments: 0..<7,
+        [StateVersion.sharedDeliveries, StateVersion.newest])
+    func I5_duringDiscovery(steps: Int, version: UInt32) throws {
+        let crawl = try Crawl(stateVersion: version) { $0.maxDepth = 1 }
         let gone = UserReference(screenName: name("goneforgood"), accountID: AccountID("123456789012"))
         let row = ReportedResult(screenName: name("a"), verdict: .listed, list: ListPart(related: [gone]))
         try crawl.report([row], crawl.lease("a"))
-        for _ in 0..<deliveries {
+        let leader = PassRunner(in: crawl.shards, source: crawl.shards.shard(of: name("a")))
+        for _ in 0..<steps {
             try crawl.shards.deliver()
             try crawl.apply(.jobStep, at: "a")
+            try leader.run(steps: 1)
         }
         try crawl.apply(.graph(.remove(gone.screenName)), at: "goneforgood")
+        try leader.run()
         try crawl.settle()
         #expect(try crawl.shards.user("goneforgood") == nil)
         #expect(try crawl.discovery().underWay == 0)

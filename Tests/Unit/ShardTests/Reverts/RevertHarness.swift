@@ -32,7 +32,7 @@ extension Shards {
     func finishJobs() throws {
         while hasPendingWork {
             try deliver()
-            for id in ids where summaries[id]?.jobs == true { try apply(.jobStep, to: id) }
+            try stepJobs()
         }
     }
 

@@ -151,7 +151,7 @@ struct WithdrawalTests {
     func N15_overtaking(steps: Int) throws {
         try crawl.list("seed", Crawl.names(0..<3000), by: crawl.eve)
         for _ in 0..<steps {
-            for id in shards.ids where shards.summaries[id]?.jobs == true { try shards.apply(.jobStep, to: id) }
+            try shards.stepJobs()
             try shards.deliverCarelessly()
         }
         let revert = try shards.startRevert(ClientWork(client: crawl.eve.id))

@@ -75,7 +75,7 @@ final class Campaign {
     func settle() throws {
         while shards.hasPendingWork {
             try shards.deliver()
-            for id in shards.ids where shards.summaries[id]?.jobs == true { try shards.apply(.jobStep, to: id) }
+            try shards.stepJobs()
         }
     }
 

@@ -1,14 +1,12 @@
-import HashRing
 import ShardMessages
 import Values
 
 /// Adds the accounts in follower and following lists as users, and creates tasks for them, once a list has become a
 /// verdict.
 ///
-/// 1. The list's shard sends the names to their shards: ``collect(_:into:_:)``.
-/// 2. Those keep the new ones as candidates and ask for budget: ``DiscoveredUsers/receive(_:from:)``.
-/// 3. They add as many as the budget allows: ``DiscoveredUsers/admit(_:allowed:)``.
-/// 4. The list's shard records the outcome of each name: ``record(_:)``.
+/// This part decides which lists wait to be followed, and keeps the record of what was left out. The coordinator's
+/// `DiscoveryRound` takes them from there, and is the place to begin reading. It calls ``DiscoveryBatches`` in the list's
+/// shard, ``DiscoveredUsers`` in the name's shard, and ``PassTables`` for the budget.
 struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph {
     let stores: Stores
 
@@ -39,7 +37,7 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
             isRepeated = try !liftStop(.maxDepth, of: list.id, service.name)
         }
         try graph.jobs.add(isRepeated ? .followListAgain : .followList, list)
-        // While clients have other work, delay following the list for a moment. Many lists then share one event to each
+        // While clients have other work, delay following the list for a moment. Many lists then share one call to each
         // shard.
         let waiting = queues.counts[service.name].map { $0.pending + $0.bucketed } ?? 0
         let due = context.now.adding(seconds: waiting < Limits.amplePendingTasks ? 0 : 1)
@@ -58,105 +56,34 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
         return owner.id.next.rawValue
     }
 
-    /// Groups the next names of a job's list by the shards that they belong to. Returns the next cursor, or `nil` at
-    /// the end.
-    func collect(
-        _ job: GraphJob, into findings: inout [ShardID: [GraphEvent.Finding]], _ rows: inout Int
-    ) throws -> Int64? {
-        guard var list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
-            let history = try ListHistory(owner, in: lists)
-        else { return nil }
-        if context.version.includes(.roots), try !history.counts(list.id.number) {
-            list.state = .interrupted
-            try graph.lists.save(list)
-            return nil
-        }
-        let service: Service = history.service
-        let witnesses: Int = try owner.lists > 1 ? history.witnesses() : 1
-        var users: [ShardID: [UserReference]] = [:]
-        let cursor = try graph.visitChunks(of: job, &rows) { chunk in
-            for entry in chunk.entries {
-                for user in try self.users(in: entry, of: list, history, witnesses: witnesses) {
-                    users[context.shard(of: user.screenName), default: []].append(user)
-                }
-            }
-        }
-        let origin = GraphEvent.Origin(list: list.id, isRepeated: job.kind == .followListAgain)
-        for (shard, users) in users {
-            findings[shard, default: []].append(
-                GraphEvent.Finding(origin: origin, service: service.name, depth: owner.depth + 1, users: users))
-            ledger.flow.inFlight += users.count
-        }
-        return cursor
-    }
-
-    /// The users that an entry of a list stands for. The entry's id is used only if at least as many lists gave it as
-    /// agreed on the verdict.
-    ///
-    /// A renamed account is returned under its first name, because it was discovered under that name.
-    private func users(in entry: ListEntry, of list: StoredList, _ history: ListHistory, witnesses: Int) throws
-        -> [UserReference]
-    {
-        let number: Int = list.id.number
-        if entry.forms.count == 1, let form = entry.forms.first, form.account == nil, let name = form.name {
-            let account: AccountID? =
-                try list.hasAccounts
-                ? graph.relations.named.takeAccount(graph.key(name), in: list.id, witnesses: witnesses) : nil
-            return form.lists.contains(number) ? [UserReference(screenName: name, accountID: account)] : []
-        }
-        return try history.accounts(in: entry, of: graph).filter { $0.lists.contains(number) }.compactMap { other in
-            guard let account = other.account, other.listsWithID(upTo: number) >= witnesses else {
-                return try history.name(of: other, upTo: number).map { UserReference(screenName: $0.name) }
-            }
-            return try UserReference(
-                screenName: history.firstName(of: other) ?? ScreenName(id: account), accountID: account)
-        }
-    }
-
-    func record(_ settlements: [GraphEvent.Settlement]) throws {
-        for settlement in settlements {
-            let (list, count) = (settlement.origin.list, settlement.count)
-            ledger.flow.inFlight = max(0, ledger.flow.inFlight - count)
-            guard let service = graph.service(of: list.owner)?.name else { continue }
-            if let reason = settlement.stop {
-                if !settlement.origin.isRepeated || reason == .dailyBudget {
-                    try leaveOut(count, of: list, reason, service)
-                }
-            } else {
-                try ledger.addToTotal(nil, count: count, of: service)
-            }
-        }
-    }
-
-    private func leaveOut(_ count: Int, of list: ListID, _ reason: DiscoveryStop, _ service: ServiceName) throws {
+    func leaveOut(_ count: Int, of list: ListID, _ reason: DiscoveryStop, _ service: ServiceName) throws {
         try ledger.addToTotal(reason, count: count, of: service)
         if try graph.lists.owner(list.owner) != nil { try ledger.addStop(reason, count: count, to: list) }
     }
 
     /// Removes the record that this limit stopped the list. Returns whether there was such a record.
     @discardableResult
-    private func liftStop(_ reason: DiscoveryStop, of list: ListID, _ service: ServiceName) throws -> Bool {
+    func liftStop(_ reason: DiscoveryStop, of list: ListID, _ service: ServiceName) throws -> Bool {
         let count = try ledger.removeStop(reason, from: list)
         if count > 0 { try ledger.addToTotal(reason, count: -count, of: service) }
         return count > 0
     }
 
-    /// Follows all current lists again, after events were lost. O(owners).
+    /// Follows all current lists again, after events or additions were lost. O(owners).
     func restart() throws {
-        try ledger.forgetUnanswered()
+        try graph.candidates.forgetAll()
         try followAllLists()
     }
 
-    /// Like ``restart()``, but other shards still wait to hear of their candidates. So their budget is claimed again.
+    /// Like ``restart()``, while the other shards go on.
     func restartWhileRunning() throws {
-        for claim in try ledger.claimsOfCandidates() {
-            try graph.send(.budgetAsked(claim), to: DiscoveryLedger.budgetShard)
-        }
-        ledger.flow.inFlight = 0
+        try OldLogDiscovery(stores: stores).claimAgain()
+        try graph.passes.closeAllGrants()
         try followAllLists()
     }
 
     private func followAllLists() throws {
+        ledger.flow.inFlight = 0
         var next = OwnerID(rawValue: 0)
         while let owner = try graph.lists.firstOwner(from: next) {
             try followCurrentList(of: owner, again: true)
@@ -203,12 +130,15 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
 
     /// Keeps the depth at the length of the shortest path, so that the order of reports does not change what is found.
     func lowerDepth(of uid: Int64, in service: ServiceName, to depth: Int) throws {
-        guard graph.isInUse, var owner = try graph.lists.owner(graph.ownerID(uid, service)), depth < owner.depth else {
-            return
-        }
+        guard var owner = try owner(uid, in: service, deeperThan: depth) else { return }
         owner.depth = depth
         try graph.lists.save(owner)
         try followCurrentList(of: owner, again: true)
+    }
+
+    func owner(_ uid: Int64, in service: ServiceName, deeperThan depth: Int) throws -> ListOwner? {
+        guard graph.isInUse, let owner = try graph.lists.owner(graph.ownerID(uid, service)) else { return nil }
+        return depth < owner.depth ? owner : nil
     }
 
     // MARK: Reading
@@ -217,7 +147,7 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
     func counts(of service: ServiceName) throws -> DiscoveryCounts? {
         guard graph.isInUse else { return nil }
         var counts = try ledger.totals(of: service)
-        counts.underWay = graph.jobs.discoveryCount + ledger.flow.inFlight
+        counts.underWay = graph.jobs.discoveryCount + graph.passes.listsInBatch + ledger.flow.inFlight
         return counts
     }
 

@@ -1,14 +1,13 @@
 import Coding
-import HashRing
 import ShardMessages
 import ShardStore
 import Values
 
-/// The stored state of discovery: what is under way, the budgets, and what was left out.
+/// The stored state of discovery: when it goes on, the budgets, and what was left out.
 final class DiscoveryLedger {
-    /// Controls when this shard sends names to others.
+    /// Controls when this shard's lists are followed.
     struct Flow: Equatable, PackedRecord {
-        /// Names that were sent and are not settled.
+        /// Names that a ``ListReview`` has sent in events, or discovery in an old log, and that are not answered.
         var inFlight = 0
         /// When the waiting lists are followed.
         var due: Timestamp?
@@ -20,20 +19,7 @@ final class DiscoveryLedger {
         }
     }
 
-    /// A user that would be added or marked, and waits for the budget.
-    struct Candidate {
-        /// `nil`: deleted meanwhile.
-        var user: UserReference?
-        var depth: Int
-        var source: ShardID
-        var origin: GraphEvent.Origin
-    }
-
     static let tables = """
-        CREATE TABLE discovery_candidates(
-            id INTEGER PRIMARY KEY, name TEXT, service TEXT NOT NULL, account TEXT, depth INTEGER NOT NULL,
-            source INTEGER NOT NULL, origin BLOB NOT NULL, UNIQUE(name, service)
-        ) STRICT;
         CREATE TABLE discovery_budgets(
             service TEXT PRIMARY KEY, day INTEGER NOT NULL, used INTEGER NOT NULL
         ) STRICT, WITHOUT ROWID;
@@ -46,8 +32,6 @@ final class DiscoveryLedger {
         ) STRICT, WITHOUT ROWID;
         """
 
-    /// The shard that keeps the budgets of the whole cluster.
-    static let budgetShard = ShardID(index: 0)
     /// The `reason` in the total of discovered users.
     private static let noStop = -1
     /// The `reason` in the total of ``SkippedLists``.
@@ -58,8 +42,6 @@ final class DiscoveryLedger {
     /// Whether a ``ListReview`` is sending names.
     var isPaused: Bool = false
     private var isFlowChanged = false
-    /// The claims of the current log entry, which are sent at its end.
-    private var claims: [GraphEvent.BudgetClaim] = []
     private let context: ShardContext
     private let sql: StatementCache
 
@@ -75,90 +57,29 @@ final class DiscoveryLedger {
         isFlowChanged = false
     }
 
-    /// When the waiting lists are due, if that is in the future.
-    var nextWakeUp: Timestamp? { flow.due.flatMap { $0 > context.now ? $0 : nil } }
-
-    var maySend: Bool { !isPaused && nextWakeUp == nil && flow.inFlight < Limits.discoveryWindow }
-
-    // MARK: Candidates
-
-    func nextCandidateID() throws -> Int {
-        try sql.value("SELECT max(id) + 1 FROM discovery_candidates") ?? 1
-    }
-
-    /// Adds a candidate under ``nextCandidateID()``. If the user waits already, only its depth may fall, and the result
-    /// is `false`.
-    func addCandidate(_ user: UserReference, of finding: GraphEvent.Finding, from source: ShardID) throws -> Bool {
-        let (name, service) = (user.screenName.folded, finding.service.text)
-        let added = try sql.run(
-            "INSERT OR IGNORE INTO discovery_candidates VALUES(NULL, ?, ?, ?, ?, ?, ?)", name, service,
-            user.accountID?.text ?? "", finding.depth, source.index, finding.origin.encoded())
-        guard added == 0 else { return true }
-        try sql.run(
-            "UPDATE discovery_candidates SET depth = min(depth, ?) WHERE name = ? AND service = ?", finding.depth, name,
-            service)
-        return false
-    }
-
-    func takeCandidates(_ claim: GraphEvent.BudgetClaim) throws -> [Candidate] {
-        let (first, end, service) = (claim.first, claim.first + claim.count, claim.service.text)
-        let candidates = try sql.all(
-            "SELECT * FROM discovery_candidates WHERE id >= ? AND id < ? AND service = ? ORDER BY id", first, end,
-            service
-        ) { row in
-            let (name, index): (ScreenName?, Int) = try (row[1], row.count(5))
-            try row.require(index < ShardID.valid.count, at: 5)
-            // A missing account id is stored as empty text.
-            let account: AccountID? = row.column(3).bytes.isEmpty ? nil : try row[3]
-            return try Candidate(
-                user: name.map { UserReference(screenName: $0, accountID: account) }, depth: row.count(4),
-                source: ShardID(index: index), origin: row.record(6))
-        }
-        try sql.run("DELETE FROM discovery_candidates WHERE id >= ? AND id < ? AND service = ?", first, end, service)
-        return candidates
-    }
-
-    func eraseCandidates(named name: ScreenName) throws {
-        try sql.run("UPDATE discovery_candidates SET name = NULL, account = NULL WHERE name = ?", name.folded)
-    }
-
-    /// Forgets everything that waits for an answer from another shard.
-    func forgetUnanswered() throws {
-        try sql.run("DELETE FROM discovery_candidates")
-        flow.inFlight = 0
-    }
-
-    /// One claim for each candidate that waits.
-    func claimsOfCandidates() throws -> [GraphEvent.BudgetClaim] {
-        try sql.all("SELECT service, id FROM discovery_candidates ORDER BY id") {
-            try GraphEvent.BudgetClaim(service: $0[0], first: $0[1], count: 1)
-        }
-    }
-
     // MARK: Budgets
 
-    /// Keeps a claim for the end of the log entry. Consecutive candidates share one.
-    func gather(_ claim: GraphEvent.BudgetClaim) {
-        if let last = claims.last, last.service == claim.service, last.first + last.count == claim.first {
-            claims[claims.count - 1].count += claim.count
-        } else {
-            claims.append(claim)
-        }
+    /// What is left of today's budget. Days begin at midnight UTC.
+    func budgetLeft(of service: ServiceName) throws -> Int { try left(after: usedToday(by: service), of: service) }
+
+    /// Takes as much of `count` as today's budget allows, and returns that number.
+    func spend(_ count: Int, of service: ServiceName) throws -> Int {
+        let used = try usedToday(by: service)
+        let allowed = min(count, left(after: used, of: service))
+        try sql.run(
+            "REPLACE INTO discovery_budgets VALUES(?, ?, ?)", service, Self.day(of: context.now), used + allowed)
+        return allowed
     }
 
-    func takeClaims() -> [GraphEvent.BudgetClaim] { exchange(&claims, with: []) }
+    private func usedToday(by service: ServiceName) throws -> Int {
+        let day = Self.day(of: context.now)
+        return try sql.first("SELECT used FROM discovery_budgets WHERE service = ? AND day = ?", service, day) {
+            try $0.count(0)
+        } ?? 0
+    }
 
-    /// Takes as much of the claim as today's budget allows, and returns that number. Days begin at midnight UTC.
-    func spend(_ claim: GraphEvent.BudgetClaim) throws -> Int {
-        let (service, day) = (claim.service.text, Self.day(of: context.now))
-        let used =
-            try sql.first("SELECT used FROM discovery_budgets WHERE service = ? AND day = ?", service, day) {
-                try $0.count(0)
-            } ?? 0
-        let budget = context.service(claim.service)?.settings.dailyBudget ?? 0
-        let allowed = min(claim.count, max(0, budget - used))
-        try sql.run("REPLACE INTO discovery_budgets VALUES(?, ?, ?)", service, day, used + allowed)
-        return allowed
+    private func left(after used: Int, of service: ServiceName) -> Int {
+        max(0, (context.service(service)?.settings.dailyBudget ?? 0) - used)
     }
 
     /// A negative count charges the budget, also beyond its end.
