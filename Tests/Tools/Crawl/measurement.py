@@ -171,5 +171,5 @@ def wait_until(what: str, condition: Callable[[], bool], pause_seconds: float = 
     deadline = time.monotonic() + PATIENCE_SECONDS
     while not condition():
         if time.monotonic() > deadline:
-            raise Failure(f"waited {PATIENCE_SECONDS} s in vain until {what}")
+            raise Failure(f"timed out after {PATIENCE_SECONDS} s while waiting until {what}")
         time.sleep(pause_seconds)
