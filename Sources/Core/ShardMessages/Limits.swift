@@ -172,4 +172,6 @@ package enum Limits {
     package static let resumingSeconds: Int = 60
     /// If a shard has this many waiting tasks, discovery can wait for a second without leaving clients idle.
     package static let amplePendingTasks = 64
+    /// The pace of a crawl is that of a shard's last leases, as far as they are recent. X limits requests by quarters of an hour.
+    package static let paceSample: (leases: Int, seconds: Int) = (256, 1800)
 }

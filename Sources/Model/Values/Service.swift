@@ -22,6 +22,7 @@ package struct Service: Hashable, Sendable, NumberedRecord {
     /// Whether it forms and grants buckets.
     package var state: State
     package var settings: ServiceSettings
+    package var runs: CrawlRuns = CrawlRuns()
 
     /// The services that discovered users are marked for.
     package var discoversFor: [ServiceName] { settings.discoverFor ?? [name] }
@@ -49,6 +50,7 @@ package struct Service: Hashable, Sendable, NumberedRecord {
         for (name, number) in zip(ServiceSettingName.allCases, numbers) { service.settings[name] = Int(number) }
         service.settings.discoverFor = try coder.field(6, \.settings.discoverFor?.wire).map([ServiceName].init(wire:))
         service.settings.direction = try coder.field(7, \.settings.direction)
+        service.runs = try coder.field(8, \.storedRuns) ?? CrawlRuns()
         return service
     }
 }

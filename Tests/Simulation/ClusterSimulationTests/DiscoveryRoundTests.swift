@@ -20,9 +20,9 @@ struct DiscoveryRoundTests {
     }
 
     /// A cluster with so many owners of lists, and a function that reports the next list.
-    private func crawl(owners: Int) throws -> (nodes: ThreeNodes, report: ([String]) throws -> Void) {
-        let nodes = try ThreeNodes(seed: 1, shards: 4)
-        let organiser = Organiser(nodes: nodes, shards: ShardID.all(count: 4))
+    private func crawl(owners: Int, shards: Int = 4) throws -> (nodes: ThreeNodes, report: ([String]) throws -> Void) {
+        let nodes = try ThreeNodes(seed: 1, shards: shards)
+        let organiser = Organiser(nodes: nodes, shards: ShardID.all(count: shards))
         let (client, walk) = (ClientID(rawValue: 1), try #require(ServiceName("walk")))
         func users(_ names: [String]) throws -> [UserReference] {
             try names.map { UserReference(screenName: try #require(ScreenName($0))) }
@@ -67,6 +67,43 @@ struct DiscoveryRoundTests {
             try nodes.cluster.run(for: .milliseconds(250))
         }
         #expect(logged.contains { if case .add = $0 { true } else { false } })
+    }
+
+    @Test("the passes of a round share their additions, in entries of the usual size")
+    func largeRound() throws {
+        let (nodes, report) = try crawl(owners: 2000, shards: 8)
+        let logged = try entries(in: nodes.cluster) {
+            for list in 0..<16 { try report((0..<900).map { "found\(list)_\($0)" }) }
+            try nodes.cluster.run(for: .seconds(10))
+        }
+        let additions = logged.compactMap { if case .add(let additions) = $0 { additions } else { nil } }
+        let sizes = additions.map { $0.reduce(0) { $0 + $1.names.count } }
+        #expect(additions.contains { $0.count > 1 })
+        #expect(sizes.reduce(0, +) == 16 * 900)
+        #expect(sizes.max() ?? 0 <= CommonLimits.rowsPerEntry)
+    }
+
+    @Test("I25: a stop holds although each node fails in turn, and the crawl can then be continued", arguments: 0..<3)
+    func I25_stopAcrossElections(firstToFail: Int) throws {
+        let (nodes, report) = try crawl(owners: 1)
+        let (organiser, walk) = (Organiser(nodes: nodes, shards: []), try #require(ServiceName("walk")))
+        func waiting() throws -> Int {
+            try nodes.cluster.run(for: .seconds(5))
+            let counts = try organiser.send(CountsCall(service: walk))
+            return counts.pending + counts.bucketed
+        }
+        try report((0..<900).map { "found\($0)" })
+        try organiser.send(RegistryCall.steerCrawl(of: walk, .stop))
+        for number in 0..<3 {
+            let node = nodes.cluster.nodes[(firstToFail + number) % 3]
+            node.crash()
+            try nodes.cluster.run(for: .seconds(5))
+            try node.boot()
+            try nodes.cluster.run(for: .seconds(5))
+        }
+        let whileStopped = try waiting()
+        try organiser.send(RegistryCall.steerCrawl(of: walk, .discover))
+        #expect([whileStopped, try waiting()] == [0, 900])
     }
 
     @Test("while the volunteers have other work, lists share their entries, and known names get none")

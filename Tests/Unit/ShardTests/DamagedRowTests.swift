@@ -131,7 +131,7 @@ struct DamagedRowTests {
         Damage("INSERT INTO graph_jobs VALUES(99, 0, 0, 0)"),
         Damage("UPDATE deleted_names SET deleted = 2", .command(.graph(.block(name("gone"), true)))),
         Damage("UPDATE discovery_stops SET reason = 99", .query(.events(name("owner"), page))),
-        Damage("UPDATE discovery_totals SET reason = 99", .query(.counts(.followings))),
+        Damage("UPDATE discovery_totals SET reason = reason + 99", .query(.counts(.followings))),
         Damage("UPDATE dataset_parts SET id = 2"),
         Damage("UPDATE dataset_accounts SET standing = 15", deletion),
         Damage("UPDATE dataset_members SET key = -1", deletion),
@@ -224,6 +224,27 @@ struct DamagedRowTests {
         let answer = Reading.command(.inbox(source: id, first: first, events: events))
         try Self.requireError(for: Damage("UPDATE discovery_candidates SET \(change)", answer), in: shards)
     }
+
+    @Test(
+        "is damage in what a crawl keeps of its passes and paths",
+        arguments: [
+            Damage("UPDATE discovery_receipts SET receipt = x'ff'", .command(.discovery(.add([lateAddition])))),
+            Damage("UPDATE discovery_grants SET shares = x'ff'", .command(.discovery(.takeBudget([lateRequest])))),
+            Damage("UPDATE crawl_paths SET source = 'No Service'", .command(.jobStep)),
+            Damage("UPDATE crawl_paths SET depth = -1", .command(.jobStep)),
+        ])
+    func crawl(_ damage: Damage) throws {
+        let crawl = try Crawl(shards: 1) { ($0.maxDepth, $0.discoverFor) = (1, [.dmcheck]) }
+        try crawl.list("owner", ["a"])
+        try crawl.settle()
+        try crawl.shards.steer(.followings, .stop)
+        try Self.requireError(for: damage, in: crawl.shards)
+    }
+
+    private static let firstPass = PassID(source: ShardID(index: 0), number: 1)
+    private static let lateRequest = BudgetRequest(pass: firstPass, service: .followings, shares: [])
+    private static let lateAddition = Addition(
+        pass: firstPass, allowance: 0, names: NameParcel(target: firstPass.source, service: .followings, groups: []))
 
     @Test(
         "stops a grant, which would otherwise leave the user out",

@@ -45,7 +45,7 @@ package struct CountsCall: OperatorCall {
 
     private mutating func beginNextRound(in node: inout NodeContext) {
         (previous, counts) = (counts, ShardCounts())
-        if previous?.discovery?.underWay == 0 { return askAll(in: &node) }
+        if previous?.discovery?.ownUnderWay == 0 { return askAll(in: &node) }
         let round = Limits.discoveryRound(shards: node.shards.count)
         guard round == .zero else { return node.wake(after: min(round, Limits.countsPatience.time), then(.committed)) }
         // Discovery advances commit by commit, so wait for one empty command instead of a fixed time.
@@ -57,24 +57,30 @@ package struct CountsCall: OperatorCall {
         let patience = counts.hasWork ? Limits.countsPatience : Limits.finalCountsPatience
         if rounds < patience.rounds, node.now.monotonic - began < patience.time { return beginNextRound(in: &node) }
         // Counts that show work may be a little off. Those that show none would end a program that waits for the crawl.
-        guard !counts.hasWork, discovery.underWay == 0 else { return finish(counts, in: &node) }
+        guard !counts.hasWork, discovery.ownUnderWay == 0 else { return finish(counts, in: &node) }
         // If discovery has ended just now, one more round confirms that.
-        guard let before = previous?.discovery, before.underWay > 0 else { throw .because(of: .change) }
+        guard let before = previous?.discovery, before.ownUnderWay > 0 else { throw .because(of: .change) }
         beginNextRound(in: &node)
     }
 
     /// Shards answer at different moments, so a round can miss a user that discovery is moving between two of them.
     /// A round is complete if the previous one saw no discovery in progress. "No work is left" needs two equal rounds.
     private var isComplete: Bool {
-        guard var previous, previous.discovery?.underWay == 0 else { return false }
-        // An import for another service brings no work.
-        previous.unmarked = counts.unmarked
-        return counts.hasWork || previous == counts
+        guard let previous, previous.discovery?.ownUnderWay == 0 else { return false }
+        return counts.hasWork || previous.ownPart == counts.ownPart
     }
 }
 
 extension ShardCounts {
     fileprivate var hasWork: Bool { pending + bucketed + leased > 0 }
+
+    /// The counts without what an import or a crawl for another service changes.
+    fileprivate var ownPart: ShardCounts {
+        var own = self
+        own.unmarked = 0
+        own.discovery?.underWay = discovery?.ownUnderWay ?? 0
+        return own
+    }
 
     /// Adds the counts of another shard.
     package mutating func add(_ other: ShardCounts) {

@@ -35,6 +35,12 @@ package struct RegistryCall<Answer: Sendable>: OperatorCall {
         }
     }
 
+    package static func steerCrawl(of name: ServiceName, _ order: CrawlRuns.Order) -> Self where Answer == Service {
+        Self(.steerCrawl(name, order)) { outcome, _ in
+            if case .service(let service, _) = outcome { service } else { nil }
+        }
+    }
+
     package static func changeSettings(_ change: SettingsChange) -> Self where Answer == ClusterSettings {
         Self(.patchSettings(change)) { outcome, registry in outcome == .done ? registry.settings : nil }
     }
@@ -123,7 +129,7 @@ extension RegistryCommand {
     /// Whether it changes the part of the registry that shards keep a copy of.
     fileprivate var configuresShards: Bool {
         switch self {
-        case .putSettings, .patchSettings, .putService, .setServiceState: true
+        case .putSettings, .patchSettings, .putService, .setServiceState, .steerCrawl: true
         case .found, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState, .removeMember, .addReplica,
             .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey, .raiseStateVersion,
             .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket, .joinBySecret, .noteBackup, .noteEra:
@@ -138,6 +144,7 @@ extension RegistryCommand {
         case .patchSettings(let change): Needs(version: change.stateVersion)
         case .revokeInvite, .spendTicket: Needs(version: StateVersion.console)
         case .joinBySecret, .noteBackup: Needs(version: StateVersion.clusterSecret)
+        case .steerCrawl: Needs(version: StateVersion.discoveryPasses)
         case .noteEra: Needs(version: StateVersion.eras)
         case .found, .setServiceState, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState,
             .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey,

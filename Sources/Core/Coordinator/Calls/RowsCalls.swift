@@ -47,6 +47,7 @@ extension RowsCall where Answer == UserTally {
         sum.existing += tally.existing
         sum.marked += tally.marked
         sum.unsuitable += tally.unsuitable
+        sum.checkedBefore += tally.checkedBefore
         sum.accountMismatches += tally.accountMismatches.map { rows[$0] }
         sum.blocked += tally.blocked.map { rows[$0] }
     }

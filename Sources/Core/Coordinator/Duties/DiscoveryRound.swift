@@ -42,6 +42,8 @@ struct DiscoveryRound: Duty {
     private let chunksPerBatch: Int
     private var usedUpBudgets: [ServiceName] = []
     private var stage: Stage = .beginBatch
+    /// The sources that have applied `beginBatch`.
+    private var begun: Set<ShardID> = []
     private var passes: [ShardID: DiscoveryPass] = [:]
     private var window: FanOutWindow<Call> = FanOutWindow()
     private var hasProgressed: Bool = false
@@ -122,8 +124,10 @@ struct DiscoveryRound: Duty {
 
     private mutating func take(_ reply: Reply, to step: Step) {
         switch stage {
-        case .beginBatch: break
+        case .beginBatch: if case .outcome(.done) = reply { begun.insert(step.shard) }
         case .read:
+            // Without a batch, the source has dropped lists that lead nowhere. More may wait behind them.
+            if case .answer(.batchNames(nil)) = reply, begun.contains(step.shard) { hasProgressed = true }
             if case .answer(.batchNames(let batch?)) = reply { passes[step.shard] = DiscoveryPass(batch) }
             if case .answer(.usedUpBudgets(let services)) = reply { usedUpBudgets = services }
         case .lookUp:

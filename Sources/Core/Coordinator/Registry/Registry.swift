@@ -117,6 +117,7 @@ package struct Registry: Hashable, Sendable {
         case .found: return .done
         case .putService(let name, let change): return put(name, change)
         case .setServiceState(let name, let state): return set(name, state)
+        case .steerCrawl(let name, let order): return steerCrawl(of: name, order)
         case .putSettings(let settings): return put(settings)
         case .createInvite(let digest, let uses, let expiresAt, let vouches):
             return create(Invite(digest: digest, uses: uses, expiresAt: expiresAt, clients: [], vouches: vouches))
@@ -225,6 +226,15 @@ package struct Registry: Hashable, Sendable {
         guard services[position].state != state else { return .service(services[position], created: false) }
         guard services[position].state != .revoked else { return .refused(.revoked) }
         services[position].state = state
+        changed(configuration: true)
+        return .service(services[position], created: false)
+    }
+
+    private mutating func steerCrawl(of name: ServiceName, _ order: CrawlRuns.Order) -> RegistryOutcome {
+        guard let position = services.firstIndex(where: { $0.name == name }) else { return .refused(.unknownService) }
+        guard services[position].schema == .users else { return .refused(.noCrawl) }
+        let run = services.latestRun + 1
+        services[position].runs.begin(run, by: order)
         changed(configuration: true)
         return .service(services[position], created: false)
     }

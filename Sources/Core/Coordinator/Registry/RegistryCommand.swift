@@ -12,6 +12,8 @@ package enum RegistryCommand: Hashable, Sendable {
     /// Creates the service or changes the settings named.
     case putService(ServiceName, ServiceChange)
     case setServiceState(ServiceName, Service.State)
+    /// Begins a new run of the service's crawl.
+    case steerCrawl(ServiceName, CrawlRuns.Order)
     case putSettings(ClusterSettings)
     case createInvite(digest: [UInt8], uses: Int, expiresAt: Timestamp, vouches: Bool = false)
     /// Counts a use of the invite by the client, once.
@@ -61,7 +63,7 @@ extension RegistryCommand: Numbered {
         case putMember = 9, layOut = 10, join = 11, setMemberState = 12, removeMember = 13, addReplica = 14
         case removeReplica = 15, createJoinToken = 16, rotateGossipKey = 17, patchSettings = 18, pin = 19
         case promoteGossipKey = 20, raiseStateVersion = 21, changeOperator = 30, noteOperatorUse = 31
-        case revokeInvite = 40, spendTicket = 41, joinBySecret = 50, noteBackup = 51, noteEra = 60
+        case revokeInvite = 40, spendTicket = 41, joinBySecret = 50, noteBackup = 51, noteEra = 60, steerCrawl = 70
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -73,6 +75,7 @@ extension RegistryCommand: Numbered {
                 $0.put(change)
             }
         case .setServiceState(let name, let state): writer.message(Tag.setServiceState, name, state)
+        case .steerCrawl(let name, let order): writer.message(Tag.steerCrawl, name, order)
         case .putSettings(let settings): writer.value(Tag.putSettings, ClusterSettings.Stored(settings))
         case .createInvite(let digest, let uses, let expiry, let vouches):
             writer.value(
@@ -110,6 +113,7 @@ extension RegistryCommand: Numbered {
         case .found: self = try .found(payload.value())
         case .putService: self = try .putService(payload.field(1), payload.value())
         case .setServiceState: self = try .setServiceState(payload.field(1), payload.field(2))
+        case .steerCrawl: self = try .steerCrawl(payload.field(1), payload.field(2))
         case .putSettings: self = try .putSettings(payload.value(ClusterSettings.Stored.self).settings)
         case .createInvite:
             let invite = try payload.value(Registry.Invite.self)
@@ -169,7 +173,7 @@ extension RegistryCommand {
         case .putService, .setServiceState, .putSettings, .createInvite, .useInvite, .patchSettings, .join,
             .setMemberState, .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey,
             .promoteGossipKey, .raiseStateVersion, .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket,
-            .joinBySecret, .noteBackup, .noteEra:
+            .joinBySecret, .noteBackup, .noteEra, .steerCrawl:
             true
         }
     }
@@ -215,6 +219,7 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
     case otherSchema
     case otherPlatform
     case revoked
+    case noCrawl
     case tooManyServices
     case tooManyInvites
     case unknownInvite
@@ -258,6 +263,7 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
         case .otherSchema: .conflict("the service has another schema")
         case .otherPlatform: .conflict("the service has another platform")
         case .revoked: .conflict("the service is revoked")
+        case .noCrawl: .conflict("the service reads no lists, so it has no crawl; to halt it, pause it")
         case .tooManyServices:
             .conflict(
                 "there are already \(Limits.services) services, or \(ShardMessages.Limits.servicesEver) with the revoked ones"

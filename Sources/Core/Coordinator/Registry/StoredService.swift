@@ -15,9 +15,10 @@ struct StoredService: NumberedRecord {
         for setting in try coder.repeated(4, \.settings) { settings[setting.name] = setting.value }
         settings.discoverFor = try coder.field(6, \.service.settings.discoverFor?.wire).map([ServiceName].init(wire:))
         settings.direction = try coder.field(7, \.service.settings.direction)
-        let service = try Service(
+        var service = try Service(
             name: coder.field(1, \.service.name), schema: coder.field(2, \.service.schema),
             platform: coder.field(5, \.service.platform), state: coder.field(3, \.service.state), settings: settings)
+        service.runs = try coder.field(8, \.service.storedRuns) ?? CrawlRuns()
         return Self(service: service)
     }
 }

@@ -86,6 +86,8 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
         case .figures(let ids): return .dataset(.figures(try ids.map(figures)))
         case .asked(let service, let asOf, let page):
             return .dataset(.asked(try answers.askedAccounts(service, asOf: asOf, page)))
+        case .askedLists(let service, let asOf, let page):
+            return .dataset(.askedLists(try CrawlReader(stores: stores).askedLists(of: service, asOf: asOf, page)))
         case .reach(let query):
             return context.version.includes(.reach)
                 ? .dataset(.reach(try reach.answer(query))) : .refused(.notConfigured)

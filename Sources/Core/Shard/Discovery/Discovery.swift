@@ -6,19 +6,20 @@ import Values
 ///
 /// This part decides which lists wait to be followed, and keeps the record of what was left out. The coordinator's
 /// `DiscoveryRound` takes them from there, and is the place to begin reading. It calls ``DiscoveryBatches`` in the list's
-/// shard, ``DiscoveredUsers`` in the name's shard, and ``PassTables`` for the budget.
+/// shard, ``DiscoveredUsers`` in the name's shard, and ``PassTables`` for the budget. ``CrawlPaths`` says which lists lead on.
 struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph {
     let stores: Stores
 
     private var lists: ListSource { ListSource(stores: stores) }
     private var ledger: DiscoveryLedger { graph.ledger }
+    private var paths: CrawlPaths { CrawlPaths(stores: stores) }
 
     // MARK: In the list's shard
 
     /// Queues the owner's current list, or records that it is beyond `maxDepth`. With `again`, also a list that was
     /// followed before.
     func followCurrentList(of owner: ListOwner, again: Bool = false) throws {
-        guard owner.depth != ListOwner.outsideCrawl, let history = try ListHistory(owner, in: lists),
+        guard owner.lists > 0, let lead = try paths.lead(of: owner), let history = try ListHistory(owner, in: lists),
             let number = try history.currentList(),
             var list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
             again || list.state == .complete || list.state == .interrupted
@@ -27,7 +28,7 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
         var isRepeated = list.state == .followed
         list.state = .followed
         try graph.lists.save(list)
-        guard owner.depth < service.settings.maxDepth else {
+        guard lead.depth < service.settings.maxDepth else {
             if !isRepeated { try leaveOut(list.size, of: list.id, .maxDepth, service.name) }
             return
         }
@@ -67,6 +68,31 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
         let count = try ledger.removeStop(reason, from: list)
         if count > 0 { try ledger.addToTotal(reason, count: -count, of: service) }
         return count > 0
+    }
+
+    /// For an owner that is being deleted: nothing of it is left that a higher limit could continue.
+    func liftLimits(of owner: ListOwner) throws {
+        guard context.version.includes(.discoveryPasses), let service = graph.service(of: owner.id) else { return }
+        for stop in try ledger.stops(of: owner.id) where stop.reason == .maxDepth || stop.reason == .dailyBudget {
+            try liftStop(stop.reason, of: stop.list, service.name)
+        }
+    }
+
+    /// Forgets that lists of the owner wait for budget, if they are replaced or reverted, or lead nowhere. Otherwise the crawl
+    /// would seem for ever to be ended by `dailyBudget`.
+    func liftOutdatedBudgetStops(of owner: ListOwner) throws {
+        guard context.version.includes(.discoveryPasses), owner.lists > 0 else { return }
+        let waiting = try ledger.stops(of: owner.id).filter { $0.reason == .dailyBudget }.map(\.list)
+        guard !waiting.isEmpty, let history = try ListHistory(owner, in: lists) else { return }
+
+        let (current, leadsOn) = try (history.currentList(), paths.lead(of: owner) != nil)
+        for id in waiting where id.number != current || !leadsOn {
+            try liftStop(.dailyBudget, of: id, history.service.name)
+            // If a revert or its undoing makes it the current list again, it is followed again.
+            guard id.number != current, var list = try graph.lists.list(id) else { continue }
+            list.state = .interrupted
+            try graph.lists.save(list)
+        }
     }
 
     /// Follows all current lists again, after events or additions were lost. O(owners).
@@ -126,30 +152,7 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
         try graph.skipped.set(row?.verdict == .skipped ? size : nil, of: id, in: service.name)
     }
 
-    // MARK: In the user's shard
-
-    /// Keeps the depth at the length of the shortest path, so that the order of reports does not change what is found.
-    func lowerDepth(of uid: Int64, in service: ServiceName, to depth: Int) throws {
-        guard var owner = try owner(uid, in: service, deeperThan: depth) else { return }
-        owner.depth = depth
-        try graph.lists.save(owner)
-        try followCurrentList(of: owner, again: true)
-    }
-
-    func owner(_ uid: Int64, in service: ServiceName, deeperThan depth: Int) throws -> ListOwner? {
-        guard graph.isInUse, let owner = try graph.lists.owner(graph.ownerID(uid, service)) else { return nil }
-        return depth < owner.depth ? owner : nil
-    }
-
     // MARK: Reading
-
-    /// `nil` while the cluster has no lists.
-    func counts(of service: ServiceName) throws -> DiscoveryCounts? {
-        guard graph.isInUse else { return nil }
-        var counts = try ledger.totals(of: service)
-        counts.underWay = graph.jobs.discoveryCount + graph.passes.listsInBatch + ledger.flow.inFlight
-        return counts
-    }
 
     /// The least depth of a user over all services; `nil` if it was not discovered and has no list.
     func depth(of user: UserRow) throws -> Int? { try owners(of: user).map(\.depth).min() }
@@ -166,7 +169,7 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
                         at: try tasks.table.arrival(of: task.key), kind: "discovered", service: service,
                         details: [.init(name: "depth", value: .number(owner.depth))]))
             }
-            for (reason, at, count) in try ledger.stops(of: owner.id) {
+            for (_, reason, at, count) in try ledger.stops(of: owner.id) {
                 let details: [EventRecord.Detail] = [
                     .init(name: "reason", value: .text(reason.name)), .init(name: "count", value: .number(count)),
                 ]

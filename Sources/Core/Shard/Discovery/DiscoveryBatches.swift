@@ -12,6 +12,7 @@ struct DiscoveryBatches: UsesGraph {
     private var lists: ListSource { ListSource(stores: stores) }
     private var discovery: Discovery { Discovery(stores: stores) }
     private var passes: PassTables { graph.passes }
+    private var paths: CrawlPaths { CrawlPaths(stores: stores) }
 
     /// When the leader should begin the next pass; `nil` if there is nothing for it to do.
     var due: Timestamp? {
@@ -29,37 +30,44 @@ struct DiscoveryBatches: UsesGraph {
         var batch: ListBatch?
         var room = chunks
         for job in try graph.jobs.firstLists(room) where room > 0 {
-            guard let (list, owner, service) = try listToFollow(job) else {
+            guard let waiting = try listToFollow(job) else {
                 try graph.jobs.finish(job)
                 continue
             }
-            let fits = batch.map { $0.service == service && !$0.parts.contains { $0.list == list.id } } ?? true
+            let fits = batch.map { $0.service == waiting.service && !$0.parts.contains { $0.list == job.list } } ?? true
             guard fits else { continue }
 
-            let part = try takePart(of: job, list, owner, service: service, chunks: room)
+            let part = try takePart(of: job, waiting, chunks: room)
             room -= max(1, part.chunks.count)
-            batch = ListBatch(service: service, parts: (batch?.parts ?? []) + [part])
+            batch = ListBatch(service: waiting.service, parts: (batch?.parts ?? []) + [part])
         }
         try passes.update { $0.batch = batch }
         if graph.jobs.discoveryCount == 0 { graph.ledger.flow.due = nil }
     }
 
-    /// `nil` if the job's list was deleted or reverted.
-    private func listToFollow(_ job: GraphJob) throws -> (StoredList, ListOwner, ServiceName)? {
+    private typealias WaitingList = (list: StoredList, owner: ListOwner, lead: CrawlPath, service: ServiceName)
+
+    /// `nil` if the job's list was deleted or reverted, or leads nowhere any more.
+    private func listToFollow(_ job: GraphJob) throws -> WaitingList? {
         guard var list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
             let history = try ListHistory(owner, in: lists)
         else { return nil }
-        guard try history.counts(list.id.number) else {
-            list.state = .interrupted
-            try graph.lists.save(list)
-            return nil
+        let isValid = try history.counts(list.id.number)
+        let lead = try paths.lead(of: owner)
+        if isValid, let lead, lead.depth < history.service.settings.maxDepth {
+            return (list, owner, lead, history.service.name)
         }
-        return (list, owner, history.service.name)
+
+        guard !isValid || job.kind == .followList else { return nil }
+        list.state = .interrupted
+        try graph.lists.save(list)
+        // If `maxDepth` was lowered meanwhile, this records that.
+        if isValid, lead != nil { try discovery.followCurrentList(of: owner) }
+        return nil
     }
 
-    private func takePart(of job: GraphJob, _ list: StoredList, _ owner: ListOwner, service: ServiceName, chunks: Int)
-        throws -> ListBatch.Part
-    {
+    private func takePart(of job: GraphJob, _ waiting: WaitingList, chunks: Int) throws -> ListBatch.Part {
+        let (list, owner, lead, service) = waiting
         let first = Int(job.cursor)
         let end = max(first, min(owner.chunks, first + chunks))
         var rest = job
@@ -69,7 +77,8 @@ struct DiscoveryBatches: UsesGraph {
         let isRepeated = job.kind == .followListAgain
         // An earlier batch may have counted names against the budget since the list was queued again.
         if isRepeated, first == list.firstChunk { try discovery.liftStop(.dailyBudget, of: list.id, service) }
-        return ListBatch.Part(list: list.id, isRepeated: isRepeated, depth: owner.depth + 1, chunks: first..<end)
+        return ListBatch.Part(
+            list: list.id, isRepeated: isRepeated, run: lead.run, depth: lead.depth + 1, chunks: first..<end)
     }
 
     // MARK: Reading
@@ -82,7 +91,8 @@ struct DiscoveryBatches: UsesGraph {
             var users: [ShardID: [UserReference]] = [:]
             try visitUsers(in: part) { users[context.shard(of: $0.screenName), default: []].append($0) }
             for (shard, users) in users {
-                groups[shard, default: []].append(NameGroup(list: position, depth: part.depth, users: users))
+                groups[shard, default: []].append(
+                    NameGroup(list: position, run: part.run, depth: part.depth, users: users))
             }
         }
         let parcels = groups.sorted { $0.key < $1.key }.map {
@@ -136,6 +146,8 @@ struct DiscoveryBatches: UsesGraph {
         for stop in stops where stop.count > 0 {
             try discovery.leaveOut(stop.count, of: part.list, stop.reason, service)
         }
+        // A stop or a revert may have come during the pass.
+        if counts.overBudget > 0 { graph.noteChange(of: part.list.owner) }
     }
 
     /// Lists from before state version 7 keep their ids apart, until discovery has passed them on.

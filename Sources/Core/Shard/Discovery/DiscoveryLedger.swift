@@ -36,6 +36,10 @@ final class DiscoveryLedger {
     private static let noStop = -1
     /// The `reason` in the total of ``SkippedLists``.
     private static let skipped: Int = -2
+    /// The `reason` in the total of the users whose tasks a stop has withdrawn.
+    private static let stopped: Int = -3
+    /// The `reason` in the row that has the run of the last seed, instead of a total.
+    private static let lastSeed: Int = -4
     static let secondsPerDay: Int = 86_400
 
     var flow = Flow() { didSet { if flow != oldValue { isFlowChanged = true } } }
@@ -115,9 +119,10 @@ final class DiscoveryLedger {
 
     func deleteStops(of owner: OwnerID) throws { try sql.run("DELETE FROM discovery_stops WHERE owner = ?", owner) }
 
-    func stops(of owner: OwnerID) throws -> [(reason: DiscoveryStop, at: Timestamp, count: Int)] {
-        try sql.all("SELECT reason, at, count FROM discovery_stops WHERE owner = ? ORDER BY list, reason", owner) {
-            try ($0[0], $0[1], $0.count(2))
+    func stops(of owner: OwnerID) throws -> [(list: ListID, reason: DiscoveryStop, at: Timestamp, count: Int)] {
+        try sql.all("SELECT list, reason, at, count FROM discovery_stops WHERE owner = ? ORDER BY list, reason", owner)
+        {
+            try (ListID(owner: owner, number: $0.count(0)), $0[1], $0[2], $0.count(3))
         }
     }
 
@@ -130,6 +135,12 @@ final class DiscoveryLedger {
         try add(relations, toTotal: Self.skipped, of: service)
     }
 
+    func addStopped(_ users: Int, of service: ServiceName) throws { try add(users, toTotal: Self.stopped, of: service) }
+
+    func noteSeed(inRun run: Int, of service: ServiceName) throws {
+        try sql.run("REPLACE INTO discovery_totals VALUES(?, ?, ?)", service.text, Self.lastSeed, run)
+    }
+
     private func add(_ count: Int, toTotal reason: Int, of service: ServiceName) throws {
         try sql.run(
             "INSERT INTO discovery_totals VALUES(?, ?, ?) ON CONFLICT DO UPDATE SET count = count + excluded.count",
@@ -138,13 +149,17 @@ final class DiscoveryLedger {
 
     func totals(of service: ServiceName) throws -> DiscoveryCounts {
         var totals = DiscoveryCounts()
+        var crawl = CrawlCounts()
         try sql.forEach("SELECT reason, count FROM discovery_totals WHERE service = ?", service) { row in
             switch try row[0] as Int {
             case Self.noStop: totals.discovered = try row[1]
             case Self.skipped: totals.skippedRelations = try row[1]
+            case Self.stopped: crawl.stopped = try row.count(1)
+            case Self.lastSeed: crawl.lastSeedRun = try row.count(1)
             default: try totals[row[0]] = row[1]
             }
         }
+        if context.version.includes(.discoveryPasses) { totals.crawl = crawl }
         return totals
     }
 }

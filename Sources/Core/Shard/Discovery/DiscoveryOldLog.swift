@@ -169,8 +169,18 @@ struct OldLogDiscovery: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
         }
         try withdrawals.claim(user, as: listed.accountID)
         let marked = try targets.filter { try tasks.isMarked(user, for: $0) }
-        for service in marked { try discovery.lowerDepth(of: user.uid, in: service, to: depth) }
+        for service in marked { try lowerDepth(of: user.uid, in: service, to: depth) }
         return marked.count == targets.count ? .alreadyMarked : nil
+    }
+
+    /// Keeps the depth at the length of the shortest path, so that the order of reports does not change what is found.
+    func lowerDepth(of uid: Int64, in service: ServiceName, to depth: Int) throws {
+        guard graph.isInUse, var owner = try graph.lists.owner(graph.ownerID(uid, service)), depth < owner.depth else {
+            return
+        }
+        owner.depth = depth
+        try graph.lists.save(owner)
+        try discovery.followCurrentList(of: owner, again: true)
     }
 
     private func add(_ reference: UserReference, at depth: Int, for targets: [ServiceName]) throws {

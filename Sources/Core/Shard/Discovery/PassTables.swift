@@ -11,18 +11,20 @@ struct ListBatch: PackedRecord {
         let list: ListID
         /// The list was followed before, so its marked and deleted names are already counted.
         let isRepeated: Bool
-        /// The depth of its names.
+        /// The run and the depth of its names.
+        let run: Int
         let depth: Int
         let chunks: Range<Int>
         /// The names that were added in passes which did not finish the batch.
         var addedEarlier: Int = 0
 
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-            let (list, isRepeated, depth) = try (coder.next(\.list), coder.next(\.isRepeated), coder.next(\.depth))
+            let (list, isRepeated) = try (coder.next(\.list), coder.next(\.isRepeated))
+            let (run, depth) = try (coder.next(\.run), coder.next(\.depth))
             let (first, end) = try (coder.next(\.chunks.lowerBound), coder.next(\.chunks.upperBound))
             try coder.require(first <= end, "chunks")
             return try Self(
-                list: list, isRepeated: isRepeated, depth: depth, chunks: first..<end,
+                list: list, isRepeated: isRepeated, run: run, depth: depth, chunks: first..<end,
                 addedEarlier: coder.next(\.addedEarlier))
         }
     }
@@ -140,7 +142,8 @@ final class PassTables {
 
     /// Makes the copies of a backup's shards fit together. An open pass is left to the next leader, as after a crash. O(shards²).
     ///
-    /// - Returns: whether a copy may lack an addition. That is also assumed once after the recovery of a single shard.
+    /// - Returns: whether a copy may lack an addition, or a user that a look-up has found. That is also assumed once after the
+    ///   recovery of a single shard.
     static func reconcile(_ shards: [PassTables]) throws -> Bool {
         let progress = Dictionary(shards.map { ($0.context.shard, $0.progress) }) { first, _ in first }
         // By source, without the receipts of its open pass.
@@ -157,11 +160,17 @@ final class PassTables {
         }
 
         var hasOtherCount = false
+        let budgets = shards.first { $0.context.shard == .budgets }?.sql
         for shard in shards {
             let (source, own) = (shard.context.shard, shard.progress)
+            // The shard of the budgets is copied first, and every pass asks it. A pass that it lacks has looked its names up
+            // during the backup, perhaps in a shard that was copied already.
+            let granted: Int? = try budgets?.value("SELECT pass FROM discovery_grants WHERE source = ?", source)
+            if granted ?? 0 < own.number - 1 { hasLaterPass = true }
+
             // The grant of any other pass would stay open for ever.
             let openPass = own.batch == nil ? 0 : own.number
-            try shards.first { $0.context.shard == .budgets }?.sql.run(
+            try budgets?.run(
                 "UPDATE discovery_grants SET open = 0 WHERE source = ? AND pass != ?", source, openPass)
             guard own.receipts != given[source, default: 0] else { continue }
             hasOtherCount = true

@@ -73,18 +73,26 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
     /// A refusal is taken to mean that the client has no work. Its overdue, unconfirmed results may then be accepted.
     func grantRefused(_ order: GrantOrder) throws { try acceptance.endLoneWait(for: order) }
 
-    /// Stores the ``ListLimits`` that the users' datasets ask for now.
+    /// Stores the ``ListLimits`` that the service and the users' datasets ask for now.
     private func storeListLimits(of lease: Lease, _ bucket: Bucket, in service: Service) throws {
-        guard context.version.includes(.jobs), datasets.isInUse else { return }
-        let entries: [BucketUsers.Entry] = try buckets.bucketUsers(bucket).entries
-        let uids: [Int64] = entries.indices.filter(lease.holds).map { entries[$0].uid }
-        let limits: [Int?] = try uids.map { uid in
-            guard let user = try users.find(uid: uid) else { return nil }
-            return try needs.maxConnections(for: user, in: service)
+        let limits = try limitsOfDatasets(under: lease, bucket, in: service)
+        if limits.contains(where: { $0.limit != nil }) {
+            for (uid, limit) in limits {
+                try graph.limits.set(limit ?? service.settings.maxConnections, for: uid, under: lease)
+            }
+        } else if context.version.includes(.discoveryPasses) {
+            try graph.limits.set(service.settings.maxConnections, for: ListLimits.allUsers, under: lease)
         }
-        guard limits.contains(where: { $0 != nil }) else { return }
-        for (uid, limit) in zip(uids, limits) {
-            try graph.limits.set(limit ?? service.settings.maxConnections, for: uid, under: lease)
+    }
+
+    private func limitsOfDatasets(under lease: Lease, _ bucket: Bucket, in service: Service) throws
+        -> [(uid: Int64, limit: Int?)]
+    {
+        guard context.version.includes(.jobs), datasets.isInUse else { return [] }
+        let entries: [BucketUsers.Entry] = try buckets.bucketUsers(bucket).entries
+        return try entries.indices.filter(lease.holds).map { position in
+            let uid = entries[position].uid
+            return (uid, try users.find(uid: uid).flatMap { try needs.maxConnections(for: $0, in: service) })
         }
     }
 
@@ -133,10 +141,19 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
         try held.collect(from: &bucket, after: lease, for: service, lane: tasks.lane(of: bucket.first))
     }
 
-    /// Datasets look again at the tasks that have come back, and incomplete lists are dropped.
+    /// Datasets and stopped crawls look again at the tasks that have come back, and incomplete lists are dropped.
     func leaseEnded(_ lease: Lease, leaving bucket: Bucket) throws {
         if bucket.state == .ready { datasets.noteReturn(of: bucket) }
+        if context.hasStoppedCrawl { try noteOpenTasks(in: bucket) }
         try graph.leaseEnded(lease)
+    }
+
+    /// A task that was moved waits in another bucket.
+    private func noteOpenTasks(in bucket: Bucket) throws {
+        for position in bucket.outcomes.indices where bucket[position].isWaiting || bucket[position] == .moved {
+            guard let task = try tasks.table.task(bucket.first.advanced(by: position)) else { continue }
+            graph.noteWaiting(graph.ownerID(task.uid, tasks.service(of: task.key)))
+        }
     }
 
     // MARK: Old volunteers

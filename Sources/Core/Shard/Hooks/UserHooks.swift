@@ -2,11 +2,11 @@ import ShardMessages
 import Values
 
 /// The points at which datasets, lists, aliases and trust take part when users are added, marked or deleted.
-struct UserHooks: UsesUsers, UsesDatasets, UsesGraph, UsesIdentities {
+struct UserHooks: UsesUsers, UsesTasks, UsesDatasets, UsesGraph, UsesIdentities {
     let stores: Stores
 
     private var erasure: Erasure { Erasure(stores: stores) }
-    private var discovery: Discovery { Discovery(stores: stores) }
+    private var steering: CrawlSteering { CrawlSteering(stores: stores) }
     private var keys: UserKeys { UserKeys(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
     private var knownAnswers: KnownAnswerCalls { KnownAnswerCalls(stores: stores) }
@@ -26,15 +26,35 @@ struct UserHooks: UsesUsers, UsesDatasets, UsesGraph, UsesIdentities {
 
     // MARK: A check is ordered
 
-    /// An operator wants the task, so it stays when no dataset needs it any more.
+    /// An operator is about to mark users. Returns whether ``newUserMarked(_:in:)`` has anything to do.
+    func markingBegins(in service: ServiceName) throws -> Bool { try steering.beginSeeds(in: service) }
+
+    func newUserMarked(_ uid: Int64, in service: ServiceName) throws { try steering.makeSeed(uid, in: service) }
+
+    /// An operator wants the task, so it stays when no dataset needs it any more. A user without one becomes a seed.
     func taskOrdered(for user: UserRow, in service: ServiceName) throws {
+        let mayCrawl = graph.isInUse || context.schema(of: service) == .users
+        if context.version.includes(.discoveryPasses), mayCrawl, try !tasks.isMarked(user, for: service) {
+            _ = try steering.beginSeeds(in: service)
+            try steering.makeSeed(user.uid, in: service)
+        }
         try datasets.noteOrder(for: user, in: service)
     }
 
     /// Discovery starts at depth 0 from a user that an operator has named, even if it was discovered before.
-    func markOrdered(for user: UserRow, in service: ServiceName) throws {
-        try discovery.lowerDepth(of: user.uid, in: service, to: 0)
-        try taskOrdered(for: user, in: service)
+    ///
+    /// - Returns: whether a crawl goes on from the user's stored result.
+    func markOrdered(for user: UserRow, in service: ServiceName) throws -> Bool {
+        var goesOn = false
+        if context.version.includes(.discoveryPasses) {
+            goesOn =
+                try steering.makeSeed(user.uid, in: service) && tasks.isMarked(user, for: service)
+                && steering.takeUp(graph.ownerID(user.uid, service))
+        } else {
+            try OldLogDiscovery(stores: stores).lowerDepth(of: user.uid, in: service, to: 0)
+        }
+        try datasets.noteOrder(for: user, in: service)
+        return goesOn
     }
 
     /// The task of a user that an operator has named also stays when the list that brought the user is reverted.

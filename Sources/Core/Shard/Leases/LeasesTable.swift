@@ -83,6 +83,10 @@ final class LeasesTable {
             read: lease)
     }
 
+    func newest(_ count: Int) throws -> [Lease] {
+        try sql.all("SELECT * FROM leases ORDER BY number DESC LIMIT ?", count, read: lease)
+    }
+
     var lastNumber: Int64 { nextNumber - 1 }
 
     /// The live lease of a bucket.

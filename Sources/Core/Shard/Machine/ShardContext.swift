@@ -25,6 +25,9 @@ final class ShardContext {
     private(set) var configuration = DomainConfiguration(version: 0, services: [], settings: ClusterSettings())
     /// The state version of `configuration`.
     private(set) var version: VersionInForce = VersionInForce(number: 1)
+    /// The highest run of any crawl, and whether any was ever stopped.
+    private(set) var latestRun: Int = 0
+    private(set) var hasStoppedCrawl: Bool = false
     private var services: [ServiceName: Service] = [:]
     private var downtime = Downtime()
     private var timeChanged = false
@@ -49,6 +52,8 @@ final class ShardContext {
     private func index() {
         version = VersionInForce(number: configuration.stateVersion)
         services = Dictionary(uniqueKeysWithValues: configuration.services.map { ($0.name, $0) })
+        latestRun = configuration.services.latestRun
+        hasStoppedCrawl = configuration.services.contains { $0.runs.afterStop > 0 }
     }
 
     /// Starts an entry.

@@ -60,6 +60,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
         let oldVersion: VersionInForce = context.version
         let oldLimits: [Int]? = context.listLimits
         let oldSampled: [ServiceName] = context.sampledServices
+        let oldServices = context.configuration.services
         try context.configure(configuration)
 
         func versionBrings(_ feature: VersionInForce.Feature) -> Bool {
@@ -70,6 +71,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
         if versionBrings(.departuresByTies) { datasetPasses.beginWhereTiesShowMembership() }
         if versionBrings(.downtime) { try restartWaits() }
         try trust.review(oldSampled.filter { !context.sampledServices.contains($0) })
+        try CrawlSteering(stores: stores).takeOrders(since: oldServices)
         leases.noteAllLive()
     }
 

@@ -16,7 +16,7 @@ enum ShardSchema {
         deferredSteps: [
             version3.joined(), Datasets.schema, Streaks.table + TasksTable.turnIndex + JobReports.table,
             version7.joined(), FiguresTable.table + ListLimits.table + Profiles.table, version9.joined(),
-            version10.joined(), PassTables.tables,
+            version10.joined(), PassTables.tables + CrawlTables.tables,
         ],
         conversion: FirstReleaseShard.convert)
 

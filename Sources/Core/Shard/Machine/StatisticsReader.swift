@@ -6,7 +6,7 @@ struct StatisticsReader: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeas
     let stores: Stores
 
     private var held: HeldUsers { HeldUsers(stores: stores) }
-    private var discovery: Discovery { Discovery(stores: stores) }
+    private var crawls: CrawlReader { CrawlReader(stores: stores) }
 
     /// One service's tasks by state, users by verdict, and oldest waiting time.
     func counts(_ service: ServiceName) throws -> ShardCounts {
@@ -22,7 +22,7 @@ struct StatisticsReader: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeas
         counts.possiblyRenamed = users.totals.possiblyRenamed
         counts.byVerdict = kept.byVerdict.verdictCounts
         counts.oldestWaiting = try queues.all.filter { $0.service == service }.compactMap(oldestWaiting).min()
-        counts.discovery = try discovery.counts(of: service)
+        counts.discovery = try crawls.counts(of: service)
         return counts
     }
 

@@ -178,7 +178,9 @@ extension UsesQueues {
     func replaceVerdict(_ old: Verdict?, by new: Verdict?, of uid: Int64, in service: ServiceName) {
         stores.queues.replaceVerdict(old, by: new, in: service)
         stores.datasets.noteChange(ofUser: uid)
-        if new == .listed { stores.graph.noteChange(of: stores.graph.ownerID(uid, service)) }
+        let losesList = old == .listed && context.version.includes(.discoveryPasses)
+        if new == .listed || losesList { stores.graph.noteChange(of: stores.graph.ownerID(uid, service)) }
+        if new == nil { stores.graph.noteWaiting(stores.graph.ownerID(uid, service)) }
         if new == .skipped || old == .skipped { stores.graph.noteSkipping(of: stores.graph.ownerID(uid, service)) }
     }
 }

@@ -23,10 +23,13 @@ struct Erasure: UsesUsers, UsesGraph {
 
     func deleteLists(of uid: Int64) throws {
         for owner in try graph.lists.owners(of: uid) {
+            try Discovery(stores: stores).liftLimits(of: owner)
             try graph.lists.delete(owner.id)
+            try graph.crawl.setPaths([], of: owner.id)
             try graph.ledger.deleteStops(of: owner.id)
             if owner.chunks > 0 { try graph.jobs.save(GraphJob(kind: .eraseOwner, subject: owner.id.rawValue)) }
         }
+        try graph.crawl.unpark(uid, by: nil)
         for service in graph.listServices {
             try graph.skipped.set(nil, of: graph.ownerID(uid, service), in: service)
         }

@@ -31,6 +31,7 @@ final class Graph {
     let deleted: DeletedNames
     let ledger: DiscoveryLedger
     let passes: PassTables
+    let crawl: CrawlTables
     let candidates: OldLogCandidates
     let skipped: SkippedLists
     let limits: ListLimits
@@ -46,6 +47,8 @@ final class Graph {
     private var changed: [OwnerID] = []
     /// The owners whose list may have become skipped, or stopped being skipped, in this log entry.
     private(set) var skipping: [OwnerID] = []
+    /// The owners whose task may have begun to wait in this log entry, although its crawl is stopped.
+    private var waiting: [OwnerID] = []
     /// The leases that have ended in this log entry.
     private var ended: [Lease] = []
 
@@ -62,6 +65,7 @@ final class Graph {
         limits = ListLimits(sql: sql)
         ledger = try DiscoveryLedger(context, sql)
         passes = try PassTables(context, ledger: ledger)
+        crawl = try CrawlTables(sql, ledger: ledger)
         candidates = OldLogCandidates(sql)
         skipped = SkippedLists(sql: sql, ledger: ledger)
         isInUse = try context.load("lists") ?? false
@@ -173,6 +177,10 @@ final class Graph {
     func noteChange(of owner: OwnerID) { changed.append(owner) }
 
     func noteSkipping(of owner: OwnerID) { if context.version.includes(.accounts) { skipping.append(owner) } }
+
+    func noteWaiting(_ owner: OwnerID) { if context.hasStoppedCrawl { waiting.append(owner) } }
+
+    func takeWaiting() -> [OwnerID] { waiting.isEmpty ? [] : exchange(&waiting, with: []) }
 
     /// Returns the owners that were noted since the last call.
     func takeChanged() -> (lists: [OwnerID], skipping: [OwnerID]) {

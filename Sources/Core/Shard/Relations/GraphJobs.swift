@@ -3,7 +3,7 @@ import ShardStore
 
 /// Work on lists that can be too long for one log entry.
 struct GraphJob {
-    /// In order of priority. The raw values are stored: never renumber them.
+    /// In order of priority, but a stop goes before discovery. The raw values are stored: never renumber them.
     enum Kind: Int, ColumnProxy {
         /// Once, when lists come into use: finds the users that were deleted and added again before.
         case findReturnedUsers = 1
@@ -16,6 +16,10 @@ struct GraphJob {
         case followListAgain = 7
         /// Queues the lists of one service that a limit has stopped. It pauses while many wait.
         case findStoppedLists = 8
+        /// The same for the lists at which a new run of one service begins.
+        case followEntrances = 9
+        /// Withdraws the tasks of a crawl that was stopped.
+        case withdrawStopped = 10
     }
 
     var kind: Kind
@@ -40,14 +44,19 @@ final class GraphJobs {
     private let sql: StatementCache
     private(set) var erasureCount = 0
     private(set) var waitingLists: Int = 0
-    /// The jobs of the kind `findStoppedLists`.
+    /// The jobs that search for lists to follow.
     private(set) var searchCount: Int = 0
+    private(set) var stopCount: Int = 0
+    /// The waiting lists and the searches, by the number of their service.
+    private var discoveryByService: [Int: Int] = [:]
 
     var discoveryCount: Int { waitingLists + searchCount }
 
+    func discoveryCount(ofService number: Int) -> Int { discoveryByService[number] ?? 0 }
+
     init(_ sql: StatementCache) throws {
         self.sql = sql
-        try sql.forEach("SELECT kind, count(*) FROM graph_jobs GROUP BY kind") { try count($0[0], $0[1]) }
+        try sql.forEach("SELECT kind, subject FROM graph_jobs") { try count(GraphJob(kind: $0[0], subject: $0[1]), 1) }
     }
 
     /// Adds a job, or moves the cursor of the same job.
@@ -55,7 +64,7 @@ final class GraphJobs {
         try finish(job)
         try sql.run(
             "INSERT INTO graph_jobs VALUES(?, ?, ?, ?)", job.kind, job.subject, job.listNumber, job.cursor)
-        count(job.kind, 1)
+        count(job, 1)
     }
 
     /// Adds a job over the chunks of a list.
@@ -70,7 +79,7 @@ final class GraphJobs {
         let deleted = try sql.run(
             "DELETE FROM graph_jobs WHERE kind = ? AND subject = ? AND list = ?", job.kind, job.subject,
             job.listNumber)
-        count(job.kind, -deleted)
+        count(job, -deleted)
     }
 
     /// Whether the name or the lists of a deleted user are still being erased.
@@ -96,11 +105,16 @@ final class GraphJobs {
         try GraphJob(kind: row[0], subject: row[1], listNumber: row.count(2), cursor: row[3])
     }
 
-    private func count(_ kind: GraphJob.Kind, _ change: Int) {
-        switch kind {
+    private func count(_ job: GraphJob, _ change: Int) {
+        switch job.kind {
         case .findReturnedUsers, .announceDeletions, .eraseName, .eraseOwner, .dropList: erasureCount += change
-        case .followList, .followListAgain: waitingLists += change
-        case .findStoppedLists: searchCount += change
+        case .withdrawStopped: stopCount += change
+        case .followList, .followListAgain:
+            waitingLists += change
+            discoveryByService[job.list.owner.service, default: 0] += change
+        case .findStoppedLists, .followEntrances:
+            searchCount += change
+            discoveryByService[Int(job.subject), default: 0] += change
         }
     }
 }

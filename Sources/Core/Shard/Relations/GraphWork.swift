@@ -9,6 +9,8 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
     private var discovery: Discovery { Discovery(stores: stores) }
     private var batches: DiscoveryBatches { DiscoveryBatches(stores: stores) }
     private var discovered: DiscoveredUsers { DiscoveredUsers(stores: stores) }
+    private var steering: CrawlSteering { CrawlSteering(stores: stores) }
+    private var stops: CrawlStops { CrawlStops(stores: stores) }
     private var oldLog: OldLogDiscovery { OldLogDiscovery(stores: stores) }
     private var deleting: DeletingUsers { DeletingUsers(stores: stores) }
 
@@ -17,9 +19,16 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
         try oldLog.sendClaims()
         let changed: (lists: [OwnerID], skipping: [OwnerID]) = graph.takeChanged()
         for id in changed.lists {
-            if let owner = try graph.lists.owner(id) { try discovery.followCurrentList(of: owner) }
+            guard let owner = try graph.lists.owner(id) else { continue }
+            try discovery.liftOutdatedBudgetStops(of: owner)
+            try discovery.followCurrentList(of: owner)
         }
-        for id in changed.skipping { try discovery.countIfSkipped(id) }
+        for id in changed.skipping {
+            try discovery.countIfSkipped(id)
+            // The limit may have been raised while the list was leased.
+            try steering.askAgainIfSkipped(id)
+        }
+        for id in graph.takeWaiting() { try stops.withdrawIfStopped(id) }
     }
 
     func apply(_ command: GraphCommand) throws -> Outcome {
@@ -67,6 +76,7 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
     private var firstRunnableKind: GraphJob.Kind? {
         if graph.jobs.erasureCount > 0 { return .findReturnedUsers }
         guard context.version.includes(.discoveryPasses) else { return oldLog.hasWork ? .followList : nil }
+        if graph.jobs.stopCount > 0 { return .withdrawStopped }
         let maySearch = !graph.ledger.isPaused && graph.jobs.waitingLists < Limits.listsQueuedAhead
         return graph.jobs.searchCount > 0 && maySearch ? .findStoppedLists : nil
     }
@@ -86,6 +96,8 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
                 case .dropList: try graph.visitChunks(of: job, &rows) { try erasure.drop(job.listNumber, from: $0) }
                 case .followList, .followListAgain: try oldLog.collect(job, into: &findings, &rows)
                 case .findStoppedLists: try discovery.findStoppedList(job, &rows)
+                case .followEntrances: try steering.followNextEntrance(job, &rows)
+                case .withdrawStopped: try stops.stopNextOwner(job, &rows)
                 }
             job.cursor = cursor ?? 0
             if cursor == nil { try graph.jobs.finish(job) } else { try graph.jobs.save(job) }

@@ -1,13 +1,16 @@
 import ShardStore
 
 /// How long a list each user of a live lease may have. It is fixed at the grant, because the holder goes by it. A lease
-/// without users of datasets has no rows, and goes by its service.
+/// without users of datasets has one row for all. Before state version 14 it has none, and goes by its service.
 struct ListLimits {
     static let table: String = """
         CREATE TABLE list_limits(
             lease INTEGER NOT NULL, uid INTEGER NOT NULL, connections INTEGER NOT NULL, PRIMARY KEY(lease, uid)
         ) STRICT, WITHOUT ROWID;
         """
+
+    /// No user has this uid.
+    static let allUsers: Int64 = 0
 
     let sql: StatementCache
 
@@ -16,9 +19,9 @@ struct ListLimits {
     }
 
     func limit(for uid: Int64, under lease: Lease) throws -> Int? {
-        try sql.first("SELECT connections FROM list_limits WHERE lease = ? AND uid = ?", lease.number, uid) {
-            try $0.count(0)
-        }
+        try sql.first(
+            "SELECT connections FROM list_limits WHERE lease = ? AND uid IN (?, ?)", lease.number, uid, Self.allUsers
+        ) { try $0.count(0) }
     }
 
     /// What the lease tells its holder.

@@ -22,7 +22,7 @@ struct StoredList: PackedRecord {
         case open = 0, complete = 1, dropped = 2
         /// Complete, and discovery has taken it up.
         case followed = 3
-        /// It was reverted before discovery had sent all of its names.
+        /// It was reverted, or its crawl was stopped, before discovery had sent all of its names.
         case interrupted = 4
     }
 

@@ -13,6 +13,10 @@ struct SkippedLists {
         try sql.first("SELECT size FROM skipped_lists WHERE owner = ?", owner) { try $0.count(0) }
     }
 
+    func first(from owner: OwnerID) throws -> OwnerID? {
+        try sql.first("SELECT owner FROM skipped_lists WHERE owner >= ? ORDER BY owner", owner) { try $0[0] }
+    }
+
     /// - Parameter size: `nil` if the owner's list is not skipped.
     func set(_ size: Int?, of owner: OwnerID, in service: ServiceName) throws {
         let before: Int? = try self.size(of: owner)

@@ -55,11 +55,12 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoub
         }.map(\.name)
     }
 
-    /// Queues the user's withdrawn tasks again. Returns whether there were any.
+    /// Queues the user's withdrawn tasks again, unless their crawl is stopped. Returns whether there were any.
     private func markAgain(_ user: UserRow) throws -> Bool {
         try services(of: user).count { service in
             guard let current = try users.find(uid: user.uid),
-                let last = try tasks.latest(of: current, service: service), try tasks.isWithdrawn(last, of: current)
+                let last = try tasks.latest(of: current, service: service), try tasks.isWithdrawn(last, of: current),
+                try !CrawlPaths(stores: stores).isStopped(graph.ownerID(user.uid, service))
             else { return false }
             let marking: Marking = Marking(service: service, lane: .normal)
             return try marker.recheck(current, marking, queues.queue(marking))

@@ -16,6 +16,7 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
         if let marking, let refusal = context.refusal(for: marking) { return .refused(refusal) }
         let markingQueue = try marking.map { try queues.queue($0) }
         let markingPlatform = marking.map { context.platform(of: $0.service) }
+        let notesNewUsers = try marking.map { try !references.isEmpty && hooks.markingBegins(in: $0.service) } ?? false
         var fresh = 0
         var tally = UserTally()
 
@@ -40,6 +41,7 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
                 if isUnsuitable { tally.unsuitable += 1 }
                 if let queue {
                     try tasks.append(uid: uid, to: queue, previous: nil)
+                    if notesNewUsers { try hooks.newUserMarked(uid, in: queues[queue].service) }
                     fresh += 1
                     tally.marked += 1
                 }
@@ -55,7 +57,13 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
             }
             tally.existing += 1
             if isUnsuitable { tally.unsuitable += 1 }
-            if let marking, let queue, try markNamed(user, marking, queue) { tally.marked += 1 }
+            guard let marking, let queue else { continue }
+            let goesOn = try hooks.markOrdered(for: user, in: marking.service)
+            if try marker.mark(user, marking, queue) {
+                tally.marked += 1
+            } else if !goesOn, context.version.includes(.discoveryPasses), try hasEnded(marking.service, for: user) {
+                tally.checkedBefore += 1
+            }
         }
         if let marking { queues.move(fresh, from: .unmarked, to: .pending, in: marking.service) }
         try hooks.usersAdded(returned: returned)
@@ -66,6 +74,7 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
     func mark(_ names: [ScreenName], _ marking: Marking) throws -> Outcome {
         if let refusal = context.refusal(for: marking) { return .refused(refusal) }
         let queue = try queues.queue(marking)
+        if !names.isEmpty { _ = try hooks.markingBegins(in: marking.service) }
         var tally = MarkTally()
         let platform = context.platform(of: marking.service)
         for name in names {
@@ -77,7 +86,8 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
                 tally.unsuitable.append(name)
                 continue
             }
-            if try markNamed(user, marking, queue) { tally.marked += 1 } else { tally.already += 1 }
+            _ = try hooks.markOrdered(for: user, in: marking.service)
+            if try marker.mark(user, marking, queue) { tally.marked += 1 } else { tally.already += 1 }
         }
         return .marked(tally)
     }
@@ -103,9 +113,7 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
         return .rechecked(tally)
     }
 
-    /// Marks a user that an operator has named.
-    private func markNamed(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
-        try hooks.markOrdered(for: user, in: marking.service)
-        return try marker.mark(user, marking, queue)
+    private func hasEnded(_ service: ServiceName, for user: UserRow) throws -> Bool {
+        try tasks.latest(of: user, service: service).map { try !tasks.status(of: $0).outcome.isWaiting } ?? false
     }
 }

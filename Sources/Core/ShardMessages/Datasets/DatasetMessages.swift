@@ -140,6 +140,8 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
     case follows(FollowFilter, Page)
     /// The users that are marked for a service, or for any.
     case asked(ServiceName?, asOf: Timestamp?, Page)
+    /// The lists that a service has asked for, or any service, with their states.
+    case askedLists(ServiceName?, asOf: Timestamp?, Page)
     case figures([DatasetID])
     case reach(ReachQuery)
     /// The shard's rows among these, which are in ascending order. The answer may end early at its size limit.
@@ -148,7 +150,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
 
     private enum Tag: UInt8, CaseTag {
         case named = 1, all = 2, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7, reach = 8
-        case chosenRows = 9, contacts = 10
+        case chosenRows = 9, contacts = 10, askedLists = 11
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -159,6 +161,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .rows(let id, let from, let count, let asOf): writer.put(Tag.rows, id, from, count, asOf)
         case .follows(let filter, let page): writer.put(Tag.follows, filter, page)
         case .asked(let service, let asOf, let page): writer.put(Tag.asked, service, asOf, page)
+        case .askedLists(let service, let asOf, let page): writer.put(Tag.askedLists, service, asOf, page)
         case .figures(let ids): writer.put(Tag.figures, ids)
         case .reach(let query): writer.put(Tag.reach, query)
         case .chosenRows(let id, let numbers): writer.put(Tag.chosenRows, id, numbers)
@@ -174,6 +177,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .rows: self = try .rows(reader.take(), from: reader.take(), count: reader.take(), asOf: reader.take())
         case .follows: self = try .follows(reader.take(), reader.take())
         case .asked: self = try .asked(reader.take(), asOf: reader.take(), reader.take())
+        case .askedLists: self = try .askedLists(reader.take(), asOf: reader.take(), reader.take())
         case .figures: self = try .figures(reader.take())
         case .reach: self = try .reach(reader.take())
         case .chosenRows: self = try .chosenRows(reader.take(), reader.take())
@@ -185,6 +189,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         switch self {
         case .follows(let filter, _): Needs(version: StateVersion.datasets, service: filter.service)
         case .asked(let service, _, _): Needs(version: StateVersion.datasets, service: service)
+        case .askedLists(let service, _, _): Needs(version: StateVersion.discoveryPasses, service: service)
         case .named, .all, .progress, .rows: Needs(version: StateVersion.datasets)
         case .figures: Needs(version: StateVersion.jobs)
         case .reach(let query): Needs(version: query.stateVersion)
@@ -201,6 +206,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
     case rows(AnsweredPage)
     case follows(Listing<FollowPiece>)
     case asked(Listing<AccountAnswer>)
+    case askedLists(Listing<AskedList>)
     /// In the order of the query.
     case figures([DatasetFigures])
     case reach(ReachAnswer)
@@ -208,6 +214,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
 
     private enum Tag: UInt8, CaseTag {
         case records = 1, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7, reach = 8, contacts = 10
+        case askedLists = 11
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -217,6 +224,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
         case .rows(let page): writer.put(Tag.rows, page)
         case .follows(let listing): writer.put(Tag.follows, listing)
         case .asked(let listing): writer.put(Tag.asked, listing)
+        case .askedLists(let listing): writer.put(Tag.askedLists, listing)
         case .figures(let figures): writer.put(Tag.figures, figures)
         case .reach(let answer): writer.put(Tag.reach, Counted(answer))
         case .contacts(let result): writer.put(Tag.contacts, result)
@@ -231,6 +239,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
         case .rows: self = try .rows(reader.take())
         case .follows: self = try .follows(reader.take())
         case .asked: self = try .asked(reader.take())
+        case .askedLists: self = try .askedLists(reader.take())
         case .figures: self = try .figures(reader.take())
         case .reach: self = try .reach(reader.take(Counted<ReachAnswer>.self).value)
         case .contacts: self = try .contacts(reader.take())

@@ -100,18 +100,21 @@ package struct NameParcel: Hashable, Sendable, PackedRecord {
 package struct NameGroup: Hashable, Sendable, PackedRecord {
     /// The list's position in the batch.
     package var list: Int
-    /// The depth of the names on the path through this list.
+    /// The run and the depth in which the list reaches them.
+    package var run: Int
     package var depth: Int
     package var users: [UserReference]
 
-    package init(list: Int, depth: Int, users: [UserReference]) {
+    package init(list: Int, run: Int, depth: Int, users: [UserReference]) {
         self.list = list
+        self.run = run
         self.depth = depth
         self.users = users
     }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(list: coder.next(\.list), depth: coder.next(\.depth), users: coder.next(\.users))
+        try Self(
+            list: coder.next(\.list), run: coder.next(\.run), depth: coder.next(\.depth), users: coder.next(\.users))
     }
 }
 
@@ -120,7 +123,7 @@ package enum NameStanding: UInt8, Hashable, Sendable, CaseIterable, CodedByProxy
     case known, deleted
     /// It is no user yet, or lacks a task. That takes budget.
     case needsTask
-    /// The list gives it a shorter path, or saves it from a revert's withdrawal. That takes no budget.
+    /// The list gives it a better path, brings back what a stop has withdrawn, or saves it from a revert. That takes no budget.
     case needsUpdate
     case needsBoth
 
@@ -175,7 +178,7 @@ package struct BudgetRequest: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// The shards that get an addition in a pass. No other shard gets one, whoever leads.
+/// Names the shards that get an addition in a pass. Every leader of the pass gets the same grant, so none adds to another shard.
 package struct BudgetGrant: Hashable, Sendable, PackedRecord {
     /// It is higher than the request's if a later pass has asked already.
     package var pass: Int

@@ -9,7 +9,7 @@ import Values
 /// return the same budget, and count the same additions.
 package struct DiscoveryPass: Sendable {
     package let batch: BatchNames
-    /// By the names' shard, one for each name of its parcel. A shard that has not answered is missing.
+    /// By the names' shard, one for each name of its parcel. A shard that could not tell is missing, or has none.
     package var standings: [ShardID: [NameStanding]] = [:]
     private var grant: BudgetGrant?
     private var wasBudgetUsedUp: Bool = false
@@ -99,7 +99,7 @@ package struct DiscoveryPass: Sendable {
         var room = share == nil ? 0 : Limits.rowsPerEntry
         var division = Division()
         for group in parcel.groups {
-            var sent = NameGroup(list: group.list, depth: group.depth, users: [])
+            var sent = NameGroup(list: group.list, run: group.run, depth: group.depth, users: [])
             var counts = ListCounts(list: group.list)
             for (user, standing) in zip(group.users, found) {
                 switch standing {

@@ -38,7 +38,7 @@ package enum ListingKind: UInt8, Sendable {
     case clients = 1, users, export, activity, events
     case relationsOut = 60, relationsIn, edges
     case reverts = 80, observations
-    case follows = 90, askedAccounts
+    case follows = 90, askedAccounts, askedLists
 }
 
 extension PagedQuery<ClientRecord> {
@@ -109,6 +109,14 @@ extension PagedQuery<AccountAnswer> {
         Self(
             .askedAccounts, in: .allShards, cursor: Int64.self, query: { .dataset(.asked(service, asOf: asOf, $0)) },
             part: { if case .dataset(.asked(let part)) = $0 { part } else { nil } })
+    }
+}
+
+extension PagedQuery<AskedList> {
+    package static func askedLists(_ service: ServiceName?, asOf: Timestamp?) -> Self {
+        Self(
+            .askedLists, in: .allShards, cursor: Int64.self, query: { .dataset(.askedLists(service, asOf: asOf, $0)) },
+            part: { if case .dataset(.askedLists(let part)) = $0 { part } else { nil } })
     }
 }
 

@@ -38,16 +38,18 @@ package struct ShardCounts: Hashable, Sendable, PackedRecord {
         counts.deleted = try coder.next(\.deleted)
         counts.possiblyRenamed = try coder.next(\.possiblyRenamed)
         counts.byVerdict = try coder.next(\.byVerdict)
-        let (isWaiting, hasLists, hasSkipped): (UInt8, UInt8, UInt8) = (1, 2, 4)
+        let (isWaiting, hasLists, hasSkipped, hasCrawl): (UInt8, UInt8, UInt8, UInt8) = (1, 2, 4, 8)
         let head: UInt8 = try coder.next {
             isWaiting.when($0.oldestWaiting != nil) | hasLists.when($0.discovery != nil)
-                | hasSkipped.when($0.discovery?.skippedRelations ?? 0 > 0)
+                | hasSkipped.when($0.discovery?.skippedRelations ?? 0 > 0) | hasCrawl.when($0.discovery?.crawl != nil)
         }
-        try coder.require(head < hasSkipped || head | isWaiting == 7, "flags")
+        try coder.require(head < hasSkipped || (head < 2 * hasCrawl && head.has(hasLists)), "flags")
         counts.oldestWaiting = try coder.next(if: head.has(isWaiting), \.oldestWaiting)
         counts.discovery = try coder.next(if: head.has(hasLists), \.discovery)
         let skipped: Int? = try coder.next(if: head.has(hasSkipped), \.discovery?.skippedRelations)
         counts.discovery?.skippedRelations = skipped ?? 0
+        let crawl: CrawlCounts? = try coder.next(if: head.has(hasCrawl), \.discovery?.crawl)
+        counts.discovery?.crawl = crawl
         return counts
     }
 }

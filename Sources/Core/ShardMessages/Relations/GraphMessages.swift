@@ -10,7 +10,8 @@ package enum GraphCommand: Hashable, Sendable, Coded {
     case remove(ScreenName)
     /// Takes the state of a name without waiting for its event.
     case adopt(NameState)
-    /// Follows the lists again that `maxDepth` or `dailyBudget` has stopped. For every shard.
+    /// Follows the lists again that `maxDepth` or `dailyBudget` has stopped. For every shard. From state version 14 on, an
+    /// operator begins a new run instead; see ``CrawlRuns``.
     case discover(ServiceName)
 
     private enum Tag: UInt8, CaseTag { case block = 1, remove = 2, adopt = 3, discover = 4 }

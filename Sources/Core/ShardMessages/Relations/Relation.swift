@@ -144,9 +144,14 @@ package struct DiscoveryCounts: Hashable, Sendable, PackedRecord {
     package var discovered = 0
     /// The entries of the lists that `maxConnections` has skipped. ``ShardCounts`` encodes it.
     package var skippedRelations: Int = 0
+    /// ``ShardCounts`` encodes it.
+    package var crawl: CrawlCounts?
     private var leftOut = DiscoveryStop.allCases.map { _ in 0 }
 
     package init() {}
+
+    /// The part of `underWay` that may change the service's tasks, or all of it if the shards do not tell.
+    package var ownUnderWay: Int { crawl?.underWay ?? underWay }
 
     package subscript(reason: DiscoveryStop) -> Int {
         get { leftOut[Int(reason.rawValue)] }
@@ -157,6 +162,10 @@ package struct DiscoveryCounts: Hashable, Sendable, PackedRecord {
         underWay += other.underWay
         discovered += other.discovered
         skippedRelations += other.skippedRelations
+        if var sum = other.crawl {
+            if let crawl { sum.add(crawl) }
+            crawl = sum
+        }
         for reason in DiscoveryStop.allCases { self[reason] += other[reason] }
     }
 

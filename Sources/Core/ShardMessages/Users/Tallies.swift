@@ -30,6 +30,8 @@ package struct UserTally: Hashable, Sendable, PackedRecord {
     package var accountMismatches: [Int] = []
     /// Positions of rows whose name is blocked.
     package var blocked: [Int] = []
+    /// Users whose task had ended already, so that marking them does nothing. Counted from state version 14 on.
+    package var checkedBefore: Int = 0
     package init() {}
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
@@ -39,10 +41,13 @@ package struct UserTally: Hashable, Sendable, PackedRecord {
         tally.marked = try coder.next(\.marked)
         tally.accountMismatches = try coder.next(\.accountMismatches)
         // Left out while empty, because older programs cannot read more.
-        tally.unsuitable = try coder.trailing { $0.unsuitable == 0 && $0.blocked.isEmpty ? nil : $0.unsuitable } ?? 0
-        tally.blocked = try coder.trailing { $0.blocked.isEmpty ? nil : $0.blocked } ?? []
+        tally.unsuitable = try coder.trailing { $0.unsuitable > 0 || $0.encodesBlocked ? $0.unsuitable : nil } ?? 0
+        tally.blocked = try coder.trailing { $0.encodesBlocked ? $0.blocked : nil } ?? []
+        tally.checkedBefore = try coder.trailing { $0.checkedBefore > 0 ? $0.checkedBefore : nil } ?? 0
         return tally
     }
+
+    private var encodesBlocked: Bool { !blocked.isEmpty || checkedBefore > 0 }
 }
 
 /// The result of marking users.

@@ -105,6 +105,7 @@ enum DatasetSample {
             .asked(nil, asOf: Sample.moment, Sample.pages[0]), .figures([id]), .reach(.activity([id])),
             .reach(.offer(ClientID(rawValue: 7))), .reach(.members(id, uids: [3])), .reach(.notes(records[0].name, [])),
             .reach(.offer(ClientID(rawValue: 7), allGroups: true)),
+            .askedLists(.followers, asOf: Sample.moment, Sample.pages[1]),
         ]
     }
 
@@ -120,12 +121,13 @@ enum DatasetSample {
         var piece = FollowPiece(owner: AccountSample.mention, direction: .followers, at: Sample.moment, isByID: true)
         (piece.entries, piece.carried) = ([Mention(name: name("a"), account: nil)], [AccountSample.mention])
         answer.currentName = name("a")
+        let list = AskedList(owner: AccountSample.mention, direction: .followers, state: .short, origin: .discovery)
         return ContactSample.results + [
             .records(records, hasMore: true), .progress([nil, progress]),
             .figures([DatasetFigures(scheduledAt: Sample.moment)]),
             .rows(AnsweredPage(rows: [AnsweredRow(number: 1, cells: [1], answer: answer)], next: 7)),
             .follows(Listing(items: [piece], next: [1])), .asked(Listing(items: [answer], next: nil)),
-            .asked(Listing(items: [member], next: nil)),
+            .asked(Listing(items: [member], next: nil)), .askedLists(Listing(items: [list], next: [1])),
         ]
     }
 }

@@ -18,7 +18,7 @@ enum DiscoverySample {
         target: .budgets, service: Sample.service,
         groups: [
             NameGroup(
-                list: 3, depth: 2,
+                list: 3, run: 4, depth: 2,
                 users: [UserReference(screenName: Sample.longName), UserReference(screenName: name("a"))])
         ])
     static let batch = BatchNames(pass: pass, parcels: [parcel], service: Sample.service)

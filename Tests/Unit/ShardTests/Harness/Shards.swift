@@ -83,10 +83,16 @@ final class Shards {
     private var version: UInt64 = 0
     private(set) var services: [Service] = []
 
-    /// Configures one service on all shards.
+    /// Stops or continues a crawl, as the registry would.
+    func steer(_ name: ServiceName, _ order: CrawlRuns.Order, reaching shards: [ShardID]? = nil) throws {
+        let run = services.latestRun + 1
+        try configure(name, reaching: shards) { $0.runs.begin(run, by: order) }
+    }
+
+    /// Configures one service on all shards, or on some. The others learn of it with the next change.
     func configure(
         _ name: ServiceName = .dmcheck, state: Service.State = .active, cluster: ClusterSettings = ClusterSettings(),
-        _ change: (inout Service) -> Void = { _ in }
+        reaching shards: [ShardID]? = nil, _ change: (inout Service) -> Void = { _ in }
     ) throws {
         version += 1
         var service =
@@ -99,7 +105,7 @@ final class Shards {
         let configuration = DomainConfiguration(
             version: version, services: services, settings: cluster, shardCount: ids.count, stateVersion: stateVersion,
             clocks: clocks)
-        for id in ids { try apply(.configure(configuration), to: id) }
+        for id in shards ?? ids { try apply(.configure(configuration), to: id) }
     }
 
     @discardableResult

@@ -37,6 +37,11 @@ final class Crawl {
             screenName: name(user), verdict: .listed, list: ListPart(related: users, number: number, isLast: isLast))
     }
 
+    /// A result without a list, such as `skipped`.
+    static func outcome(_ user: String, _ verdict: Verdict) -> ReportedResult {
+        ReportedResult(screenName: name(user), verdict: verdict, list: ListPart())
+    }
+
     /// Adds or rechecks a user and leases it, a second later.
     func lease(_ user: String, to volunteer: Volunteer? = nil) throws -> LeaseRecord {
         shards.advance(seconds: 1)
@@ -130,12 +135,27 @@ final class Crawl {
         try relations(.from(name(user)), asOf: asOf ?? shards.now).map(\.to.folded).sorted()
     }
 
-    func discovery() throws -> DiscoveryCounts {
+    func discovery(of service: ServiceName = .followings) throws -> DiscoveryCounts {
         try shards.ids.reduce(into: DiscoveryCounts()) { sum, id in
-            if case .counts(let counts) = try shards.query(.counts(.followings), of: id), let part = counts.discovery {
+            if case .counts(let counts) = try shards.query(.counts(service), of: id), let part = counts.discovery {
                 sum.add(part)
             }
         }
+    }
+
+    /// The lists that `followings` has asked for, by their accounts.
+    func askedLists() throws -> [String: AskedList] {
+        var lists: [String: AskedList] = [:]
+        for id in shards.ids {
+            var page = Page(limit: 7)
+            repeat {
+                let found = try shards.query(.dataset(.askedLists(.followings, asOf: nil, page)), of: id)
+                guard case .dataset(.askedLists(let part)) = found else { return [:] }
+                for list in part.items { lists[list.owner.name?.folded ?? ""] = list }
+                page.after = part.next
+            } while page.after != nil
+        }
+        return lists
     }
 
     /// The details of the user's `discoveryStopped` events.

@@ -175,6 +175,41 @@ struct DiscoveryPassTests {
         #expect([pending, discovered] == [30, 20])
     }
 
+    @Test("I21: a restore adds a name that was imported and found known after its shard was copied")
+    func restoredWithoutKnownName() throws {
+        let crawl = try Crawl { $0.maxDepth = 1 }
+        let shards = crawl.shards
+        let (owner, found) = ("b", "c")
+        try #require(Set([owner, found].map { shards.shard(of: name($0)) } + [.budgets]).count == 3)
+        try crawl.list(owner, [found])
+        try shards.deliver()
+        let early = [.budgets, shards.shard(of: name(found))]
+        let copies = try early.map { ($0, try shards.machine($0).snapshot()) }
+
+        try shards.add([found], service: .followings)
+        try leader(of: owner, in: crawl).run()
+        try shards.restore(Dictionary(uniqueKeysWithValues: copies))
+        try crawl.settle()
+        let restored = try shards.user(found)
+        #expect(restored?.depth == 1)
+    }
+
+    @Test("ids that were kept apart before state version 7 reach the found users, and are then forgotten")
+    func idsKeptApart() throws {
+        let crawl = try Crawl(stateVersion: StateVersion.accounts - 1) { $0.maxDepth = 1 }
+        let related = [UserReference(screenName: name("b"), accountID: AccountID("7"))]
+        try crawl.report(
+            [ReportedResult(screenName: name("a"), verdict: .listed, list: ListPart(related: related))],
+            crawl.lease("a"))
+        try #require(try crawl.rows(in: "related_accounts") == 1)
+        crawl.shards.stateVersion = StateVersion.newest
+        try crawl.shards.configure()
+        try crawl.settle()
+        let (found, left) = try (crawl.shards.user("b"), crawl.rows(in: "related_accounts"))
+        #expect(found?.user.accountID?.text == "7")
+        #expect(left == 0)
+    }
+
     @Test("I21: a restore in the middle of a pass loses neither budget nor counts", arguments: steps)
     func restoredMidway(steps: Int) throws {
         let crawl = try crawl(budget: 12)

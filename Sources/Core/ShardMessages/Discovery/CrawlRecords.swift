@@ -1,0 +1,74 @@
+import Coding
+import Values
+
+/// How far the crawl of one service is. Shards tell it from state version 14 on.
+package struct CrawlCounts: Hashable, Sendable, PackedRecord {
+    /// The unfinished lists and jobs of discovery that may change this service's tasks.
+    package var underWay: Int = 0
+    /// The users whose tasks a stop has withdrawn.
+    package var stopped: Int = 0
+    /// The run in which an operator has last added a seed.
+    package var lastSeedRun: Int?
+    /// The lists that were reported lately, and when the first of their leases was granted.
+    package var recentLists: Int = 0
+    package var recentSince: Timestamp?
+
+    package init() {}
+
+    mutating func add(_ other: CrawlCounts) {
+        underWay += other.underWay
+        stopped += other.stopped
+        lastSeedRun = [lastSeedRun, other.lastSeedRun].compactMap(\.self).max()
+        recentLists += other.recentLists
+        recentSince = [recentSince, other.recentSince].compactMap(\.self).min()
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var counts = Self()
+        (counts.underWay, counts.stopped) = try (coder.next(\.underWay), coder.next(\.stopped))
+        counts.lastSeedRun = try coder.next(\.lastSeedRun)
+        (counts.recentLists, counts.recentSince) = try (coder.next(\.recentLists), coder.next(\.recentSince))
+        return counts
+    }
+}
+
+/// What a graph has of an account's list, from the best to the worst. The names are those of the interface.
+package enum ListState: UInt8, Hashable, Sendable, CaseIterable, CodedByProxy {
+    case read
+    /// The platform gave far fewer names than the profile says.
+    case short
+    case waiting
+    /// It is longer than `maxConnections`.
+    case skipped
+    /// The platform has refused it.
+    case unavailable
+    /// Nobody asks for it, because of a limit or a stop.
+    case notRead
+
+    package var name: String { "\(self)" }
+}
+
+/// One list that a service has asked for.
+package struct AskedList: Hashable, Sendable, PackedRecord {
+    /// How its account came into the service. A step of a crawl goes through all lists but those of datasets.
+    package enum Origin: UInt8, Hashable, Sendable, CodedByProxy { case seed, discovery, dataset }
+
+    package var owner: Mention
+    /// `followings` or `followers`.
+    package var direction: Question
+    package var state: ListState
+    package var origin: Origin
+
+    package init(owner: Mention, direction: Question, state: ListState, origin: Origin) {
+        self.owner = owner
+        self.direction = direction
+        self.state = state
+        self.origin = origin
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            owner: coder.next(\.owner), direction: coder.next(\.direction), state: coder.next(\.state),
+            origin: coder.next(\.origin))
+    }
+}
