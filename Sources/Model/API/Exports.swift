@@ -4,15 +4,17 @@ import Values
 package struct Export: APIOperation {
     package static let endpoint = Endpoint<Done>(
         Self(), .GET, "/v1/export",
-        "Every user, who follows whom, every relation, or who is not to be contacted, streamed", access: .operator,
+        "Every user, who follows whom, the accounts of that graph, every relation, or who is not to be contacted, streamed",
+        access: .operator,
         answers: .text(
             "application/x-ndjson",
             "A line for each user, {source, target} for each follow, or {from, to, service, validFrom, validTo} for each "
-                + "relation, or {account, accountID, markedAt} for each mark",
+                + "relation, {screenName, accountID, depth, list} for each account of the graph, or {account, accountID, markedAt} for each mark",
             lines: Detailed<ExportedUser>.shape), .text("text/csv", "With a header"),
         .text("application/graphml+xml", "Follows or relations as a directed graph"), problems: [.notFound, .conflict])
     @QueryItem(note: "if not given: dm on each platform for users, else all") package var service: ServiceName? = nil
-    @QueryItem(note: "if not given: csv for do-not-contact, else ndjson") package var format: ExportFormat? = nil
+    @QueryItem(note: "if not given: csv for accounts and do-not-contact, else ndjson") package var format:
+        ExportFormat? = nil
     @QueryItem(note: "if not given: follows for graphml, else users") package var what: ExportSubject? = nil
     @QueryItem(note: "if not given: the follows of now, and all relations, also closed ones") package var asOf:
         Timestamp? = nil
@@ -49,8 +51,12 @@ package enum ExportSubject: String, Hashable, Sendable, CaseIterable {
     case relations
     /// Who follows whom, with one edge for each pair.
     case follows
+    /// The nodes of that graph, each with its depth and the state of its list.
+    case accounts
     /// The accounts that must never be written to.
     case doNotContact = "do-not-contact"
+
+    package var usualFormat: ExportFormat { self == .accounts || self == .doNotContact ? .csv : .ndjson }
 
     package init(_ content: ExportContent) {
         switch content {

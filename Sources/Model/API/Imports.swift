@@ -122,6 +122,8 @@ public struct ImportOutcome: Model {
     public var existing = 0
     /// New tasks.
     public var marked = 0
+    /// Tasks that had ended before, so that marking them has done nothing; `nil` if there are none.
+    public var checkedBefore: Int? = nil
     /// Users of another platform than the service's: stored, but not marked. `nil` from a node that knows only X.
     @Always public var unsuitableCount: Int? = nil
     /// Rows that were not taken.
@@ -135,7 +137,7 @@ public struct ImportOutcome: Model {
 
     package static let schemaName = "Addition"
     package static let schemaNote =
-        "invalid: the first 100 rows that were not stored; "
+        "invalid: the first 100 rows that were not stored; checkedBefore: tasks that had ended, and are not repeated; "
         + "unsuitableCount: users of another platform than the service's, stored but not marked"
     package init() {}
 }

@@ -206,10 +206,19 @@ public struct DiscoveryCounts: Model {
     @Field(.valid(.discoveryStop)) public var leftOut: [String: Int] = [:]
     /// The entries of the lists that `maxConnections` has skipped; `nil` if there are none.
     public var skippedRelations: Int?
+    /// Whether the service's crawl has work left; `nil` from older nodes.
+    @Always public var running: Bool? = nil
+    /// The users whose tasks `service stop` has withdrawn; `nil` from older nodes.
+    @Always public var stopped: Int? = nil
+    /// The time that the waiting lists take at the recent pace, if there is one.
+    public var secondsLeft: Double?
+    /// A sentence on the crawl, with the command that continues it; `nil` if the service has had none.
+    public var status: String?
 
     package static let schemaName = "Discovery"
     package static let schemaNote =
         "underWay: unfinished lists and names of all services; leftOut: entries of this service's lists; "
-        + "skippedRelations: entries of the lists over maxConnections"
+        + "skippedRelations: entries of the lists over maxConnections; stopped: users whose tasks a stop has withdrawn; "
+        + "status: a sentence on the crawl, if the service has had one"
     package init() {}
 }

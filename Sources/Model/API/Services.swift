@@ -43,9 +43,17 @@ package struct RevokeService: APIOperation {
 
 package struct DiscoverUsers: APIOperation {
     package static let endpoint = Endpoint<Done>(
-        Self(), .POST, "/v1/services/{name}/discover", "Follow the lists that maxDepth or dailyBudget has stopped",
+        Self(), .POST, "/v1/services/{name}/discover", "Continue a crawl as far as its settings now allow",
         access: .operator, answers: .empty("Discovery is under way; the counts show its progress"),
         problems: [.notFound, .conflict])
+    @Path package var name: ServiceName = .blank
+}
+
+package struct StopCrawl: APIOperation {
+    package static let endpoint: Endpoint<Service> = Endpoint(
+        Self(), .POST, "/v1/services/{name}/stop",
+        "End a crawl, and withdraw the waiting tasks that only it has asked for",
+        access: .operator, answers: .json(200, "The service"), problems: [.notFound, .conflict])
     @Path package var name: ServiceName = .blank
 }
 
@@ -78,7 +86,12 @@ extension Call {
         Self(RevokeService()) { $0.$name = name }
     }
 
-    /// Follows the stored lists of a service that `maxDepth` or `dailyBudget` has stopped, within the present limits.
+    /// Ends a service's crawl. Its results stay, and the service stays usable.
+    public static func stopCrawl(service: String) -> Self where Answer == Service {
+        Self(StopCrawl()) { $0.$name = service }
+    }
+
+    /// Continues a service's crawl from its seeds and stored lists, as far as the present settings allow.
     public static func discoverUsers(service: String) -> Self where Answer == Done {
         Self(DiscoverUsers()) { $0.$name = service }
     }

@@ -78,12 +78,15 @@ package struct ReadingOptions: Sendable {
     package var scratchFolder: String
     /// The sender says that the text is NDJSON, so it is read as that even if its first line is broken.
     package var isNDJSON: Bool = false
+    /// Whether a row may have only an id. It always may in a dataset.
+    package var takesIDs: Bool
     /// Whether a row that has lost its id goes by its `currentName`. The caller must then flag it `renamed` itself.
     package var followsRenames: Bool = false
     private(set) var chosen: SharedPlan?
 
     package init(purpose: Purpose, choices: ReadingChoices = ReadingChoices(), scratchFolder: String) {
         self.purpose = purpose
+        takesIDs = purpose == .dataset
         self.choices = choices
         self.scratchFolder = scratchFolder
     }

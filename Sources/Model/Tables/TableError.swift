@@ -58,8 +58,7 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
 
     static func idsOnly(_ what: String) -> TableError {
         TableError(
-            "it has only account ids (\(what)) and no names, and users are added by name; add a column of names, "
-                + "or use \"dmcheck dataset add\"")
+            "it has only account ids (\(what)) and no names; add a column of names, or write each id as id:ID")
     }
 
     /// Joins user-supplied texts with commas for an error message, and shortens a long list.

@@ -40,6 +40,22 @@ step("a new console says so, and names its folder");
 assert.ok(readFileSync(`${folder}/node.log`, "utf8").includes(`is new and empty. It keeps its data in ${folder}/data`));
 await tab.shows("#no-datasets", new RegExp(`this console is new.* ${folder}/data`));
 
+step("a crawl is listed with its downloads, and can be stopped");
+const command = words => execFileSync(binary, [...words.split(" "), "--data", `${folder}/data`], { encoding: "utf8" });
+command("service set walk --schema users --platform x direction=followings");
+command("users add --user ann --service walk");
+await tab.shows("#crawl-walk", /runs; 1 list waits/);
+assert.doesNotMatch((await texts("#no-datasets"))[0], /is new/);
+await checkLayout(tab, "crawl");
+const downloads = await tab.evaluate(
+  "Promise.all([...document.querySelectorAll('#crawl-walk a')].map(link => fetch(link.href).then(answer => answer.text())))",
+);
+assert.deepEqual(downloads.slice(0, 2), ["Source,Target\n", "screenName,accountID,depth,list\nann,,0,waiting\n"]);
+await tab.click("#crawl-walk button");
+await tab.click("dialog button");
+await tab.shows("#crawl-walk", /was stopped; to continue it, run dmcheck service discover walk/);
+command("users delete ann");
+
 step("what cannot be read is refused, and X is priced first");
 await paste(`https://bsky.app/profile/${star.name}/post/3k/quotes`, /cannot be read\. These links work/);
 await paste(`https://bsky.app/profile/${shy.name}/followers`, /asks not to be shown/);

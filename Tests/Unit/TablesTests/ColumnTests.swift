@@ -225,7 +225,7 @@ struct ColumnTests {
         #expect(error?.description.contains("--column") == true)
     }
 
-    @Test("an import of users needs names", arguments: ["user_id\n783214", "did:plc:a\ndid:plc:b"])
+    @Test("a stream of users for the API needs names", arguments: ["user_id\n783214", "did:plc:a\ndid:plc:b"])
     func idsForUsers(text: String) async throws {
         let error = await #expect(throws: TableError.self) { try await Table(text, .users) }
         #expect(error?.description.contains("only account ids") == true)

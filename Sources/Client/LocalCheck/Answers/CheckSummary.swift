@@ -30,7 +30,9 @@ struct CheckSummary: Encodable, Sendable {
     private(set) var failed: Int = 0
     /// Rows that have kept an earlier answer without the details that are asked for.
     private var withoutDetails: Int?
+    /// The rows and the found accounts whose list is too long, and those accounts alone.
     private(set) var listSkipped: Int = 0
+    private var skippedOfFound: Int = 0
     private(set) var byVerdict: [String: Int] = [:]
     /// `nil` without senders.
     private var byCanWrite: Dataset.ByCanWrite?
@@ -48,7 +50,7 @@ struct CheckSummary: Encodable, Sendable {
     /// The answered rows that have a name and an id, and how many of them were not found or were renamed.
     private var byID: Int = 0, doubtfulByID: Int = 0
     /// The edges of the graph.
-    var follows: Int?
+    private(set) var follows: Int?
     /// The lists that `--depth` asks for and that were not read.
     var unreadLists: Int = 0
     var output: String?
@@ -144,6 +146,12 @@ struct CheckSummary: Encodable, Sendable {
         if isNew, keptAccounts.insert((answer.currentName ?? answer.user.screenName).hashValue).inserted {
             accounts += 1
         }
+    }
+
+    mutating func count(_ graph: FollowGraph.Summary) {
+        follows = graph.follows
+        skippedOfFound = graph.skippedLists
+        listSkipped += graph.skippedLists
     }
 
     mutating func countOwnFlags(of row: TableRow) {
@@ -357,6 +365,10 @@ extension CheckSummary {
         }
         if let count = withoutDetails, count > 0 {
             facts.append(("details", "missing in \(Wording.count(count, "row"))"))
+        }
+        if skippedOfFound > 0 {
+            let accounts = Wording.count(skippedOfFound, "found account")
+            facts.append(("skipped", "the graph lacks the lists of \(accounts); give a higher --max-connections"))
         }
         if keptWithoutID > 0 {
             let remedy: String = "if you have corrected such a name, clear its checkedAt to have it looked up"

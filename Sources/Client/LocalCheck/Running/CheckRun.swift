@@ -233,7 +233,7 @@ struct CheckRun: Sendable {
             var follows = FollowGraph(of: datasets[0].main, withAllLists: plan.depth > 0, with: datasets[0].access)
             follows.isWithin = plan.within
             follows.omits = { [exclusions = file.exclusions] in exclusions.cover($0) }
-            summaries[0].follows = try await graph.write { try await follows.write(plan.graphFormat, to: $0) }
+            summaries[0].count(try await graph.write { try await follows.write(plan.graphFormat, to: $0) })
         }
         let input: CheckInput = columns[0].input
         let isShortened: Bool =

@@ -100,7 +100,8 @@ struct CheckCommand: AsyncParsableCommand {
 
         @Option(
             help: ArgumentHelp(
-                "For the graph, also read the lists of the accounts found, up to n steps away.", valueName: "n"))
+                "For a .graphml or .csv graph, also read the lists of the accounts found, up to n steps away.",
+                valueName: "n"))
         var depth: Int = 0
 
         @Option(help: ArgumentHelp("Skip lists longer than this, and flag them listSkipped.", valueName: "n"))
@@ -231,6 +232,22 @@ struct CheckCommand: AsyncParsableCommand {
         }
     }
 
+    /// Why `--depth` would read lists that reach no output.
+    private func warningAboutDepth(in plan: CheckPlan) -> String? {
+        guard plan.depth > 0 else { return nil }
+        let reason: String
+        if plan.graph == nil {
+            reason = "the lists of found accounts appear only in a graph; add --graph FILE.graphml"
+        } else if plan.within {
+            reason = "--within keeps only the follows among your own accounts"
+        } else if plan.graphFormat == .html {
+            reason = "the picture shows only your own accounts; write the graph as .graphml or .csv"
+        } else {
+            return nil
+        }
+        return "--depth can have no effect, and is ignored: \(reason)"
+    }
+
     /// A program parses that stream then, so warnings stand only in the summary.
     var writesJSONToStandardError: Bool { writing.json && [nil, "-"].contains(again.update ?? writing.output) }
 
@@ -238,6 +255,11 @@ struct CheckCommand: AsyncParsableCommand {
         var plan: CheckPlan = try plan()
         plan.warnings = warningsAboutExcept(in: CommandLine.arguments)
         if writing.json { plan.warnings += ArgumentWarnings(Array(CommandLine.arguments.dropFirst())).all }
+        if let warning = warningAboutDepth(in: plan) {
+            plan.depth = 0
+            if writing.json { plan.warnings.append(warning) }
+            if !writesJSONToStandardError { Terminal.printError("dmcheck: warning: \(warning)") }
+        }
         // Otherwise the finished work would stay, and the next run would repeat its old answers.
         try await Terminal.finishingDespiteClosedPipe(plan.run)
     }

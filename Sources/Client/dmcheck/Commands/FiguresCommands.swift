@@ -23,12 +23,17 @@ struct CountsCommand: AsyncParsableCommand {
             facts += counts.byVerdict.sorted { $0.key < $1.key }.map { ("  \($0.key)", "\($0.value)") }
             if let discovery = counts.discovery {
                 facts.append(("discovered", "\(discovery.discovered)"))
-                if discovery.underWay > 0 { facts.append(("  under way", "\(discovery.underWay)")) }
+                // The figure counts the work of all services.
+                if discovery.underWay > 0, discovery.running ?? true {
+                    facts.append(("  under way", "\(discovery.underWay)"))
+                }
+                if let stopped = discovery.stopped, stopped > 0 { facts.append(("  stopped", "\(stopped)")) }
                 facts.append(("  left out", Wording.tally(discovery.leftOut)))
                 if let skipped = discovery.skippedRelations {
                     facts.append(("  not read", "\(skipped) relations in lists over maxConnections"))
                 }
             }
+            if let status = counts.discovery?.status { facts.append(("crawl", status)) }
             if let renamed = counts.possiblyRenamed, renamed > 0 {
                 facts.append(("possibly renamed", "\(renamed); see \(cluster.advice("users list --possibly-renamed"))"))
             }
@@ -72,11 +77,12 @@ struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "export",
         abstract:
-            "Write all users with their verdicts, who follows whom, all relations, or who is not to be contacted.",
+            "Write all users with their verdicts, who follows whom, the accounts of that graph, all relations, or who is not to be contacted.",
         discussion: """
             For Gephi, igraph or networkx: dmcheck export --format graphml > follows.graphml
 
-            In follows, an edge goes from the follower to the followed. Relations are the history of each follow list: \
+            In follows, an edge goes from the follower to the followed. Accounts are the nodes of that graph, each with its \
+            depth in the crawl, and whether its list was read. Relations are the history of each follow list: \
             there, an edge goes from the list's owner to each account in it.
             """)
 
@@ -86,10 +92,10 @@ struct ExportCommand: AsyncParsableCommand {
     @Option(help: "What to write (default: users, or follows with --format graphml).")
     var what: ExportSubject?
 
-    @Option(help: "The output format (default: ndjson, or csv for do-not-contact).")
+    @Option(help: "The output format (default: ndjson, or csv for accounts and do-not-contact).")
     var format: ExportFormat?
 
-    @Option(help: PointInTime.help("The follows or relations that were valid at this time"))
+    @Option(help: PointInTime.help("The follows, accounts or relations that were valid at this time"))
     var asOf: PointInTime?
 
     @OptionGroup var cluster: ClusterOptions
@@ -98,19 +104,19 @@ struct ExportCommand: AsyncParsableCommand {
         guard !cluster.json || format ?? .ndjson == .ndjson else {
             throw ValidationError("--json writes NDJSON; leave --format out.")
         }
-        if format == .graphml, what == .users || what == .doNotContact {
+        if format == .graphml, what == .users || what == .accounts || what == .doNotContact {
             throw ValidationError("--format graphml is for --what follows or relations.")
         }
         if what == .doNotContact, service != nil || asOf != nil {
             throw ValidationError("--what do-not-contact takes neither --service nor --as-of.")
         }
         if asOf != nil, format != .graphml, what ?? .users == .users {
-            throw ValidationError("--as-of is for --what follows or relations.")
+            throw ValidationError("--as-of is for --what follows, accounts or relations.")
         }
     }
 
     func run() async throws {
-        let chosen: ExportFormat = format ?? (what == .doNotContact && !cluster.json ? .csv : .ndjson)
+        let chosen: ExportFormat = format ?? (cluster.json ? .ndjson : what?.usualFormat ?? .ndjson)
         try await cluster.connected { client in
             try await client.save(
                 .export(what, service: service, format: chosen, asOf: asOf?.text), with: Terminal.export)

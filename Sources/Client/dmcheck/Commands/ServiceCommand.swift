@@ -1,14 +1,16 @@
 import ArgumentParser
 import CheckClient
 import CommandIO
+import Foundation
 import Routes
 
 import enum Values.Platform
+import struct Values.ServiceName
 
 struct ServiceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "service", abstract: "Manage services. A service is one question on one platform.",
-        subcommands: [List.self, Show.self, Set.self, Pause.self, Resume.self, Revoke.self, Discover.self])
+        subcommands: [List.self, Show.self, Set.self, Pause.self, Resume.self, Revoke.self, Stop.self, Discover.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(commandName: "list", abstract: "List the services.")
@@ -68,13 +70,19 @@ struct ServiceCommand: AsyncParsableCommand {
         func validate() throws { _ = try change() }
 
         func run() async throws {
-            let call = Call.setService(name, try change()).verbatim
-            let (service, isNew) = try await cluster.connected { try await $0.createOrChange(call) }
+            let change = try change()
+            let before = change.settings["maxDepth"] == nil ? nil : try? await cluster.answer(to: .service(name)).value
+            let (service, isNew) = try await cluster.connected {
+                try await $0.createOrChange(Call.setService(name, change).verbatim)
+            }
             if isNew {
                 tell("created the new service \(name); for all services see \(cluster.advice("service list"))")
                 if service.value.settings["ownChecker"] != .bool(true) { tell(warning(about: service.value)) }
             }
             Terminal.output(cluster.json ? try service.json.line : service.value.text)
+            for warning in await CrawlWarnings(cluster: cluster).about(change, of: service.value, before: before) {
+                Terminal.printError("dmcheck: warning: \(warning)")
+            }
         }
 
         private func tell(_ notice: String) {
@@ -140,23 +148,15 @@ struct ServiceCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.perform(.revokeService(name), "\(name) is revoked") }
-    }
-
-    struct Discover: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            commandName: "discover",
-            abstract: "Continue a crawl that maxDepth or dailyBudget has stopped.",
-            discussion: "Run it after you raise a limit, or on the next day. It uses the stored lists.")
-
-        @Argument(help: "The service's name.")
-        var name: String
-
-        @OptionGroup var cluster: ClusterOptions
-
         func run() async throws {
-            try await cluster.perform(
-                .discoverUsers(service: name), "discovery continues; see \(cluster.advice("counts --service \(name)"))")
+            if ServiceName(name)?.isBuiltIn == true, isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 {
+                let question =
+                    "\(name) is built in. If you revoke it, this cluster can never ask its question again, also not for a "
+                    + "dataset. To halt it for a while, run \(cluster.advice("service pause \(name)")). To end a crawl, run "
+                    + "\(cluster.advice("service stop \(name)")). Revoke it for good?"
+                guard Terminal.agrees(to: question) else { throw CommandFailure("\(name) was not revoked") }
+            }
+            try await cluster.perform(.revokeService(name), "\(name) is revoked")
         }
     }
 }

@@ -32,7 +32,7 @@ struct UserUpload: Sendable {
 
     mutating func add(names: [String]) async throws {
         for (line, name) in zip(1..., names) {
-            switch AccountCell.user(name: name, id: "", line: line) {
+            switch AccountCell.user(name: AccountCell.account(in: name)?.folded ?? name, id: "", line: line) {
             case .success(let user): batch.append(user, line: line)
             case .failure(let invalid): reject([.init(invalid)], count: 1)
             }
@@ -102,6 +102,7 @@ struct UserUpload: Sendable {
         outcome.added += answer.added
         outcome.existing += answer.existing
         outcome.marked += answer.marked
+        if let count = answer.checkedBefore { outcome.checkedBefore = (outcome.checkedBefore ?? 0) + count }
         outcome.unsuitableCount = answer.unsuitableCount.map { $0 + (outcome.unsuitableCount ?? 0) }
         isNodeOlder = answer.accountColumn == nil
         // Line 1 is the header.
@@ -117,6 +118,8 @@ struct UserFile: Sendable {
     var path: String
     var choices = ReadingChoices()
     var isNDJSON: Bool = false
+    /// Whether a row may have only an id.
+    var takesIDs: Bool = false
 
     var name: String { path == "-" ? "standard input" : path }
 
@@ -131,6 +134,7 @@ struct UserFile: Sendable {
         var options = ReadingOptions(
             purpose: .users, choices: choices, scratchFolder: FileManager.default.temporaryDirectory.path)
         options.isNDJSON = isNDJSON
+        options.takesIDs = takesIDs
         do {
             return try await TableReader.read(try await FilePieces(path: path, progress: { _ in }), options, each: each)
         } catch let error as TableError {

@@ -5,13 +5,16 @@ import Datasets
 import Foundation
 import Tables
 
+import enum Values.Question
+
 struct UsersAddCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Add users from a file of any length, or by name.",
         discussion: """
             FILE is a table (CSV, TSV or .xlsx), JSON, a plain list of names, or the output of "dmcheck export", also \
             gzipped. The column of accounts is found by its heading and its cells; if it is unclear, nothing is added \
-            until you give --column. Other columns are ignored, except one with account ids. Users are marked for a \
+            until you give --column. Other columns are ignored, except one with account ids. A row may have \
+            only an id. Users are marked for a \
             check only if you give --mark, --ask, --service or --priority.
 
             With --known, you add users whose verdict you already know. They are mixed into buckets, to measure how \
@@ -22,7 +25,7 @@ struct UsersAddCommand: AsyncParsableCommand {
     @Argument(help: "A file of accounts; - for standard input.", completion: .file())
     var file: String?
 
-    @Option(help: ArgumentHelp("A user by name; may be repeated.", valueName: "name"))
+    @Option(help: ArgumentHelp("A user by name, by DID or as id:ID; may be repeated.", valueName: "name"))
     var user: [String] = []
 
     @Option(help: "csv or ndjson (detected from the contents).", completion: .list(["csv", "ndjson"]))
@@ -76,7 +79,9 @@ struct UsersAddCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let source = file.map { UserFile(path: $0, choices: choices, isNDJSON: format == .ndjson) }
+        let source = file.map {
+            UserFile(path: $0, choices: choices, isNDJSON: format == .ndjson, takesIDs: known == nil)
+        }
         if let known {
             let list = if let source { try await KnownImport(source, known) } else { KnownImport(names: user, known) }
             return try await list.send(service: lane.service, cluster)
@@ -91,6 +96,20 @@ struct UsersAddCommand: AsyncParsableCommand {
         }
         Terminal.output(cluster.json ? try upload.outcome.line : text(upload, isMarking: marking != nil))
         try upload.outcome.requireUsers()
+        if wereAllChecked(upload.outcome) {
+            let question =
+                lane.service.map { " --service \($0)" } ?? questions.ask.map { " --ask \($0.shellWord)" } ?? ""
+            let notice =
+                "every account was checked before, so nothing will happen; to check again what is older than 20 days, run "
+                + cluster.advice("users recheck --older-than 20d\(question)")
+            if cluster.json { Terminal.printError("dmcheck: \(notice)") } else { Terminal.output(notice) }
+        }
+    }
+
+    private func wereAllChecked(_ outcome: ImportOutcome) -> Bool {
+        let tasksPerUser = questions.ask.flatMap(Question.list)?.count ?? 1
+        return outcome.added == 0
+            && outcome.checkedBefore == (outcome.existing - (outcome.unsuitableCount ?? 0)) * tasksPerUser
     }
 
     private func text(_ upload: UserUpload, isMarking: Bool) -> String {

@@ -26,6 +26,8 @@ struct ColumnChoice {
     let hasHeader: Bool
     let origin: ColumnPlan.Origin
     let purpose: ReadingOptions.Purpose
+    /// Whether the column of accounts may hold ids.
+    var takesIDs: Bool
 
     /// - Parameters:
     ///   - headings: `nil` for a file without a header.
@@ -43,6 +45,7 @@ struct ColumnChoice {
         hasHeader = columns.contains { !$0.text.isEmpty && !Heading.isGenerated($0.text) }
         self.origin = origin
         self.purpose = purpose
+        takesIDs = purpose == .dataset
     }
 
     /// The indices of the headings that match `name`. It tries an exact match, then a case-insensitive match, and then
@@ -82,7 +85,7 @@ struct ColumnChoice {
     /// - Parameter wanted: the heading or the number that the user gave.
     private func names(wanted: String) throws(TableError) -> Int {
         let column: Column = try column(wanted, option: .names)
-        if holdsIDs(column), purpose == .users { throw .idsOnly("in column \(label(column))") }
+        if holdsIDs(column), !takesIDs { throw .idsOnly("in column \(label(column))") }
         return column.index
     }
 
@@ -116,13 +119,12 @@ struct ColumnChoice {
         }
         let filled = columns.filter { $0.shape.filled > 0 }
         let weak: Column? = try byWeakEvidence()
-        if purpose == .dataset, let ids = try onlyIDs(among: filled, rather: weak) { return ids }
+        if takesIDs, let ids = try onlyIDs(among: filled, rather: weak) { return ids }
         if let weak {
             try refuseOtherNetwork(in: weak)
             return weak
         }
-        if purpose == .users, let ids = filled.first(where: { holdsIDs($0) || filled.count == 1 && $0.shape.isNumbers })
-        {
+        if !takesIDs, let ids = filled.first(where: { holdsIDs($0) || filled.count == 1 && $0.shape.isNumbers }) {
             var error = TableError.idsOnly("in column \(label(ids))")
             error.remedy = remedy(insteadOf: ids.index)
             throw error
@@ -259,7 +261,7 @@ struct ColumnChoice {
     // MARK: Ids
 
     private func holdsIDs(_ column: Column) -> Bool {
-        guard column.meaning == .accountID, purpose == .dataset else {
+        guard column.meaning == .accountID, takesIDs else {
             return column.shape.isCertainIDs || column.meaning == .accountID && column.shape.isNumbers
         }
         let shape = IDShape(rows, column: column.index)
@@ -319,7 +321,7 @@ struct ColumnChoice {
     /// Whether the column of accounts contains ids instead of names. If the heading indicates names, cells of digits
     /// are read as names.
     func hasIDs(inColumn index: Int) -> Bool {
-        guard purpose == .dataset, let column = columns.first(where: { $0.index == index }) else { return false }
+        guard takesIDs, let column = columns.first(where: { $0.index == index }) else { return false }
         return holdsIDs(column) || column.shape.isNumbers && (!hasHeader || column.meaning == .bareID)
     }
 

@@ -96,8 +96,9 @@ struct ColumnPlan {
         let rows: ArraySlice<Record> = nested.map { rows.map($0.opened)[...] } ?? rows
         func choose(_ sets: AnswerSets) throws(TableError) -> (AnswerSets, ColumnChoice, Int) {
             let own = (0..<count).filter { !sets.all.contains($0) }
-            let choice = ColumnChoice(
+            var choice = ColumnChoice(
                 headings: header, indices: own, rows: rows, origin: origin, purpose: options.purpose)
+            choice.takesIDs = options.takesIDs
             if let nested { return (sets, choice, nested.column) }
             return (sets, choice, try choice.names(choices, answeredIn: sets))
         }

@@ -155,7 +155,7 @@ struct RowJudge {
         var malformed: Result<NamedAccount, InvalidRow> {
             invalid(.malformedRow, record.cells.prefix(TableLimits.shownCharacters).map(\.text).joined(separator: ","))
         }
-        if isLenient, extra == 0 || plan.origin != .text, let id = id(withoutName: text, in: record) {
+        if options.takesIDs, extra == 0 || plan.origin != .text, let id = id(withoutName: text, in: record) {
             return .success(NamedAccount(screenName: ScreenName(id: id), accountID: id))
         }
         guard column < record.cells.count, record.cells[column].isValue || record.links[column] != nil else {
@@ -164,7 +164,7 @@ struct RowJudge {
         // In a text file, an extra separator may have shifted the name into another column.
         let isMoved = extra > 0 && plan.origin == .text
         if isMoved, !isLenient && plan.header != nil || !isInPlace(record, extra: extra) { return malformed }
-        if isLenient, let id = id(in: record.cells[column], written: text) {
+        if options.takesIDs, let id = id(in: record.cells[column], written: text) {
             return .success(NamedAccount(screenName: ScreenName(id: id), accountID: id))
         }
         guard !plan.hasOnlyIDs || CellShape(text).certainty == 2, let name = ScreenName(typed: text),

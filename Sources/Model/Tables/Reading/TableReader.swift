@@ -160,7 +160,7 @@ package struct TextTable {
     private mutating func detectFormat(_ start: ArraySlice<UInt8>) throws(TableError) {
         let options = collector.options
         if start.starts(with: "window.YTD.".utf8) {
-            guard options.purpose == .dataset else {
+            guard options.takesIDs else {
                 throw .idsOnly("it is a part of an X archive, such as following.js or follower.js")
             }
             // The array is assigned to a variable.

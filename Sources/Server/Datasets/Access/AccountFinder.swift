@@ -101,3 +101,24 @@ struct AccountFinder: Sendable {
         return found
     }
 }
+
+extension DatasetAccess {
+    /// Gives each user that has only an id the key under which its account is stored, so that it is not checked twice.
+    package func underStoredKeys(_ users: [UserReference]) async throws -> [UserReference] {
+        let places = users.indices.filter { users[$0].screenName.isID }
+        guard !places.isEmpty, try await stateVersion() >= StateVersion.jobs else { return users }
+
+        var users = users
+        for (place, found) in try await zip(
+            places, AccountFinder(access: self).find(places.map { users[$0].screenName }))
+        {
+            let id = users[place].screenName.id
+            let own = found.users.map(\.state).filter { $0.mention.account == id }
+            guard let key = own.max(by: { $0.mention.at < $1.mention.at })?.key else { continue }
+            // A name that the account has lost would be taken for a new user's.
+            guard key.isID || own.contains(where: { $0.key == key && $0.mention.name == key }) else { continue }
+            users[place] = UserReference(screenName: key, accountID: id)
+        }
+        return users
+    }
+}

@@ -16,6 +16,7 @@ final class FollowCollection {
     private var declaredEdge: (source: String, target: String)? = ("", "")
 
     private var sql: StatementCache { directory.sql }
+    var steps: CrawlSteps { CrawlSteps(directory: directory) }
 
     /// - Parameter isClosed: keeps only the edges between declared nodes.
     init(in folder: String, isClosed: Bool) throws {
@@ -35,6 +36,13 @@ final class FollowCollection {
                 CREATE TABLE nodes(id INTEGER PRIMARY KEY, label TEXT UNIQUE, mention INTEGER);
                 CREATE TABLE absences(mention INTEGER PRIMARY KEY, at INTEGER);
                 CREATE TABLE absent(label TEXT PRIMARY KEY, at INTEGER) WITHOUT ROWID;
+                CREATE VIEW edges AS SELECT source, target FROM follows
+                WHERE NOT EXISTS(SELECT 1 FROM owners
+                        WHERE label = source AND outgoing = 1 AND iif(hasID, idsAt, owners.at) > follows.at)
+                    AND NOT EXISTS(SELECT 1 FROM owners
+                        WHERE label = target AND outgoing = 0 AND iif(hasID, idsAt, owners.at) > follows.at)
+                    AND NOT EXISTS(SELECT 1 FROM absent WHERE label IN (source, target) AND absent.at >= follows.at);
+                \(CrawlSteps.tables)
                 """)
     }
 
@@ -99,6 +107,7 @@ final class FollowCollection {
     /// Turns the mentions into nodes and the entries into edges, after all were collected.
     func resolve() async throws {
         try await directory.assignLabels()
+        try await steps.resolveStates()
         try await directory.run(
             """
             INSERT INTO owners SELECT label, outgoing, lists.at, iif(ids, lists.at, 0)
@@ -158,12 +167,7 @@ final class FollowCollection {
     private func edges(after last: (source: String, target: String)) throws -> [(source: String, target: String)] {
         try sql.all(
             """
-            SELECT source, target FROM follows WHERE (source, target) > (?, ?)
-                AND NOT EXISTS(SELECT 1 FROM owners
-                    WHERE label = source AND outgoing = 1 AND iif(hasID, idsAt, owners.at) > follows.at)
-                AND NOT EXISTS(SELECT 1 FROM owners
-                    WHERE label = target AND outgoing = 0 AND iif(hasID, idsAt, owners.at) > follows.at)
-                AND NOT EXISTS(SELECT 1 FROM absent WHERE label IN (source, target) AND absent.at >= follows.at)
+            SELECT source, target FROM edges WHERE (source, target) > (?, ?)
                 AND (NOT ? OR (SELECT count(*) FROM nodes WHERE label IN (source, target)) = 2)
             ORDER BY source, target LIMIT ?
             """, last.source, last.target, isClosed, Self.rowsAtOnce

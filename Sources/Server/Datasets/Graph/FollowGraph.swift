@@ -41,13 +41,19 @@ package struct FollowGraph: Sendable {
         lists = FollowFilter(dataset: withAllLists ? nil : dataset.id, asOf: asOf)
     }
 
-    /// Returns the number of edges.
+    /// What a written graph has.
+    package struct Summary: Sendable {
+        package var follows: Int
+        /// The found accounts whose lists are too long. Only GraphML and the graph of a check count them.
+        package var skippedLists: Int = 0
+    }
+
     @discardableResult
-    package func write(_ format: GraphFormat, to write: ([UInt8]) async throws -> Void) async throws -> Int {
+    package func write(_ format: GraphFormat, to write: ([UInt8]) async throws -> Void) async throws -> Summary {
         if format == .html {
             let network: DatasetNetwork = try await network()
             try await write(NetworkFile.bytes(of: network))
-            return network.follows
+            return Summary(follows: network.follows)
         }
         let collection = try FollowCollection(in: access.environment.scratchFolder, isClosed: isWithin)
         var kinds: [GraphWriter.Kind?] = (dataset?.headings ?? []).map { _ in nil }
@@ -65,19 +71,20 @@ package struct FollowGraph: Sendable {
             }
             return values(of: answer, ["true"] + (row.ownCells + AnswerTable.cells(details, of: row)).map(\.text))
         }
-        if lists.dataset == nil, !isWithin {
-            try await access.readAll(.askedAccounts(lists.service, asOf: lists.asOf), pageSize: CommonLimits.pageItems)
-            {
-                for answer in $0 { try collection.declare(answer, values: values(of: answer, outside)) }
-            }
-        }
+        try await declareAskedAccounts(in: collection) { values(of: $0, outside) }
+        let hasSteps = try await isOfCrawl && (format == .graphml || dataset != nil)
+        if hasSteps { try await addListStates(to: collection) }
         try await addFollows(to: collection)
-        let writer = GraphWriter(format, attributes: attributes(ofKinds: kinds))
+        if hasSteps, format == .graphml { try await collection.steps.findDepths() }
+
+        let writer = GraphWriter(format, attributes: attributes(ofKinds: kinds) + (hasSteps ? stepAttributes : []))
         bytes = writer.header
         while format == .graphml, let nodes = try collection.nextNodes() {
             for node in nodes {
-                writer.node(
-                    node.name, values: [node.account] + (node.values ?? ["", ""] + outside) + [node.name], into: &bytes)
+                let place = try hasSteps ? collection.steps.place(of: node.name) : nil
+                let steps = place.map { [$0.depth.map(String.init) ?? "", $0.list.name] } ?? []
+                let values = node.values ?? ["", ""] + outside
+                writer.node(node.name, values: [node.account] + values + [node.name] + steps, into: &bytes)
             }
             try await flush()
         }
@@ -89,7 +96,28 @@ package struct FollowGraph: Sendable {
         }
         bytes += writer.footer
         try await flush()
-        return count
+        return Summary(follows: count, skippedLists: try collection.steps.foundAccountsWithSkippedLists())
+    }
+
+    /// Writes the nodes as a table, in CSV or NDJSON.
+    package func writeAccounts(asCSV: Bool, to write: ([UInt8]) async throws -> Void) async throws {
+        let collection = try FollowCollection(in: access.environment.scratchFolder, isClosed: false)
+        try await declareAskedAccounts(in: collection) { _ in [] }
+        try await addListStates(to: collection)
+        try await addFollows(to: collection)
+        try await collection.steps.findDepths()
+
+        let writer = NodeTableWriter(isCSV: asCSV)
+        var bytes = writer.header
+        while let nodes = try collection.nextNodes() {
+            for node in nodes {
+                let (depth, list) = try collection.steps.place(of: node.name)
+                writer.row(name: node.name, id: node.account, depth: depth, list: list.name, into: &bytes)
+            }
+            if !bytes.isEmpty { try await write(bytes) }
+            bytes.removeAll(keepingCapacity: true)
+        }
+        if !bytes.isEmpty { try await write(bytes) }
     }
 
     /// The data for the console's picture of the follows among the dataset's accounts.
@@ -116,6 +144,33 @@ package struct FollowGraph: Sendable {
                 try collection.declare(answer, values: values(row, answer), lists: asked.filter(answer.hasList))
             }
         }
+    }
+
+    private func declareAskedAccounts(in collection: FollowCollection, values: (AccountAnswer) -> [String]) async throws
+    {
+        guard lists.dataset == nil, !isWithin else { return }
+        try await access.readAll(.askedAccounts(lists.service, asOf: lists.asOf), pageSize: CommonLimits.pageItems) {
+            for answer in $0 { try collection.declare(answer, values: values(answer)) }
+        }
+    }
+
+    /// Whether the nodes have `depth` and `list`. During an upgrade, some shards cannot tell them.
+    private var isOfCrawl: Bool {
+        get async throws { try await access.stateVersion() >= StateVersion.discoveryPasses && lists.dataset == nil }
+    }
+
+    private func addListStates(to collection: FollowCollection) async throws {
+        try await access.readAll(.askedLists(lists.service, asOf: lists.asOf), pageSize: CommonLimits.pageItems) {
+            try $0.forEach(collection.steps.add)
+        }
+    }
+
+    private var stepAttributes: [GraphWriter.Attribute] {
+        let own = dataset?.headings ?? []
+        return [
+            .init(AnswerTable.heading("depth", beside: own), kind: .integer),
+            .init(AnswerTable.heading("list", beside: own)),
+        ]
     }
 
     /// Adds the follows. A dataset's graph uses only the lists that its rows count.

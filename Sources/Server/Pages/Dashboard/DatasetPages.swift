@@ -19,8 +19,11 @@ struct DatasetPages {
         guard visit.source.isSignedIn else {
             return .section("Datasets", #"<p><a href="/signin">Sign in</a> to see and add datasets.</p>"#)
         }
-        let list: HTML = try await visit.paged("Your datasets", .datasets, cursor: "datasets", table: table)
-        return "\(list)\(StartForm(setup: setup).html)"
+        let crawls = await CrawlList(for: visit)
+        let list: HTML = try await visit.paged("Your datasets", .datasets, cursor: "datasets") {
+            $0.isEmpty ? noDatasets(besideCrawls: !crawls.isEmpty) : table($0)
+        }
+        return "\(list)\(crawls.html)\(StartForm(setup: setup).html)"
     }
 
     /// The form for a corrected file.
@@ -81,8 +84,10 @@ struct DatasetPages {
     private static let unsaved: HTML = #"<p id="unsaved" role="alert" data-own></p>"#
 
     /// Somebody who has started the node in another folder must not think that their lists are lost.
-    private var noDatasets: HTML {
-        guard let folder = setup.dataFolder else { return #"<p id="no-datasets" class="none">There is none yet.</p>"# }
+    private func noDatasets(besideCrawls: Bool) -> HTML {
+        guard !besideCrawls, let folder = setup.dataFolder else {
+            return #"<p id="no-datasets" class="none">There is none yet.</p>"#
+        }
         return """
             <p id="no-datasets" class="none">You have none here: this console is new, or has been emptied. It keeps its data in \
             <code>\(folder)</code>. To see lists that you made in another folder, stop dmcheck and start it there.</p>
@@ -90,7 +95,6 @@ struct DatasetPages {
     }
 
     private func table(_ datasets: [Dataset]) -> HTML {
-        guard !datasets.isEmpty else { return noDatasets }
         let heads: [String] = ["dataset", "accounts", "fully answered", "you can write to", "contacted", "last check"]
         return .table(heads, datasets, id: { "dataset-\($0.name)" }) { dataset in
             [

@@ -11,7 +11,7 @@ extension Endpoints {
     var exports: [Route] { [Route(custom: Export.self, handler: export)] }
 
     private func export(_ operation: Export, _ call: Call) async throws -> Answer {
-        let format = operation.format ?? (operation.what == .doNotContact ? .csv : .ndjson)
+        let format = operation.format ?? operation.what?.usualFormat ?? .ndjson
         let subject = operation.what ?? (format == .graphml ? .follows : .users)
         switch (subject, format) {
         case (.users, .ndjson):
@@ -20,7 +20,7 @@ extension Endpoints {
         case (.doNotContact, .ndjson):
             return try await exportMarks(operation, call, as: NDJSONExport<MarkedAccount> { $1.write($0) })
         case (.doNotContact, .csv): return try await exportMarks(operation, call, as: CSVExport.marks)
-        case (.users, .graphml), (.doNotContact, .graphml):
+        case (.users, .graphml), (.accounts, .graphml), (.doNotContact, .graphml):
             throw MalformedCall(.invalidRequest("graphml is a format for follows and relations.", field: "format"))
         case (.relations, .ndjson):
             return try await exportRelations(operation, call, as: NDJSONExport { $1.write(edge: $0) })
@@ -29,6 +29,8 @@ extension Endpoints {
         case (.follows, .ndjson): return try await exportFollows(operation, call, as: .ndjson)
         case (.follows, .csv): return try await exportFollows(operation, call, as: .csv)
         case (.follows, .graphml): return try await exportFollows(operation, call, as: .graphml)
+        case (.accounts, .ndjson): return try await exportAccounts(operation, call, as: .ndjson)
+        case (.accounts, .csv): return try await exportAccounts(operation, call, as: .csv)
         }
     }
 
@@ -74,6 +76,18 @@ extension Endpoints {
     }
 
     private func exportFollows(_ operation: Export, _ call: Call, as format: GraphFormat) async throws -> Answer {
+        let graph = try await graph(for: operation, call)
+        return .stream(format.contentType) { try await graph.write(format, to: $0) }
+    }
+
+    private func exportAccounts(_ operation: Export, _ call: Call, as format: TableFormat) async throws -> Answer {
+        // This refuses the call during an upgrade, while some shards cannot tell the states of their lists.
+        _ = try await call.run(ListingCall(.askedLists(operation.service, asOf: nil), PageRequest(limit: 1)))
+        let graph = try await graph(for: operation, call)
+        return .stream(format.contentType) { try await graph.writeAccounts(asCSV: format == .csv, to: $0) }
+    }
+
+    private func graph(for operation: Export, _ call: Call) async throws -> FollowGraph {
         let named: ServiceName? = operation.service
         // This also finds out, before the stream begins, whether the service exists and the cluster can answer.
         _ = try await call.run(ListingCall(.follows(FollowFilter(service: named)), PageRequest(limit: 1)))
@@ -92,8 +106,7 @@ extension Endpoints {
                         + "set \(service.name) direction=followings\" (or followers), or export --what relations")
             }
         }
-        let graph = FollowGraph(service: named, asOf: operation.asOf, with: access(call))
-        return .stream(format.contentType) { try await graph.write(format, to: $0) }
+        return FollowGraph(service: named, asOf: operation.asOf, with: access(call))
     }
 
     private func exportRelations(_ operation: Export, _ call: Call, as format: some FileFormat<ShardMessages.Relation>)

@@ -96,7 +96,7 @@ extension Endpoints {
             return try await call.run(
                 AddUsersCall(users, mark: marking, replacingAccounts: operation.replaceAccountIDs))
         }
-        let users = batch.rows.map(\.user)
+        let users = try await access(call).underStoredKeys(batch.rows.map(\.user))
         guard let mark else { return try await send(users, nil) }
         var sum = UserTally()
         var counted: Set<Platform> = []
@@ -105,6 +105,7 @@ extension Endpoints {
             let positions = users.indices.filter { platforms.contains(users[$0].screenName.platform) }
             let stored = try await send(positions.map { users[$0] }, part.service)
             sum.marked += stored.marked
+            sum.checkedBefore += stored.checkedBefore
             // The call for a second question finds the users that the first one added, so do not count them again.
             guard counted.isDisjoint(with: platforms) else { continue }
             counted.formUnion(platforms)
@@ -130,6 +131,7 @@ extension ImportOutcome {
         added += stored.added
         existing += stored.existing
         marked += stored.marked
+        if stored.checkedBefore > 0 { checkedBefore = (checkedBefore ?? 0) + stored.checkedBefore }
         unsuitableCount = (unsuitableCount ?? 0) + stored.unsuitable
         func rows(_ positions: [Int], _ reason: Tables.InvalidRow.Reason) -> [Tables.InvalidRow] {
             positions.filter(batch.rows.indices.contains).map { position in

@@ -19,7 +19,7 @@ extension Endpoints {
 
     private func count(_ operation: CountTasks, _ call: Call) async throws -> Counts {
         let services: TargetServices = targetServices(operation.service)
-        var answer: Counts = Counts(try await counts(of: services, for: call), now: environment.now())
+        var answer: Counts = self.answer(with: try await counts(of: services, for: call), of: operation.service)
         guard answer.pending + answer.bucketed > 0, let registry = environment.registry(),
             answer.leased == 0 || services.all.count > 1
                 || registry.service(services.all[0])?.settings.trust == .sampled
@@ -188,8 +188,23 @@ extension Endpoints {
     }
 }
 
+extension Endpoints {
+    /// - Parameter service: `nil` if the counts are a sum.
+    func answer(with counts: ShardCounts, of service: ServiceName?) -> Counts {
+        let now = environment.now()
+        var answer = Counts(counts, now: now)
+        guard let service, let registry = environment.registry(),
+            let status = CrawlStatus(of: service, counts, in: registry)
+        else { return answer }
+        answer.discovery?.running = status.isRunning
+        answer.discovery?.secondsLeft = status.secondsLeft(at: now)
+        answer.discovery?.status = status.sentence(at: now)
+        return answer
+    }
+}
+
 extension Counts {
-    init(_ counts: ShardCounts, now: Timestamp) {
+    fileprivate init(_ counts: ShardCounts, now: Timestamp) {
         self.init()
         unmarked = counts.unmarked
         pending = counts.pending
@@ -207,6 +222,8 @@ extension Counts {
                 $0.discovered = found.discovered
                 if found.skippedRelations > 0 { $0.skippedRelations = found.skippedRelations }
                 $0.leftOut = DiscoveryStop.allCases.reduce(into: [:]) { $0[$1.name] = found[$1] }
+                $0.running = false
+                $0.stopped = found.crawl?.stopped ?? 0
             }
         }
     }

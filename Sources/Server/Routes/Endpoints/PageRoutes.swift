@@ -106,7 +106,7 @@ private struct LocalAPI: PageSource {
         let totals: ShardStatistics = report.statistics.totals
         let reasons: WaitingReasons? = await endpoints.waitingReasons(by: totals)
         let services: [(name: ServiceName, counts: Counts)] = totals.services.map { part in
-            var counts: Counts = Counts(part.counts, now: report.now)
+            var counts: Counts = endpoints.answer(with: part.counts, of: part.service)
             counts.waitingFor = reasons?.sentences(for: part.service)
             return (part.service, counts)
         }

@@ -1,0 +1,99 @@
+import ShardMessages
+import ShardStore
+import Values
+
+/// The part of a ``FollowCollection`` that gives each node its `depth` and `list`.
+///
+/// The depth is found by a breadth-first search over the graph's own edges. So it is right for accounts that are no users,
+/// and after renames, reverts and deletions.
+struct CrawlSteps {
+    static let tables: String = """
+        CREATE TABLE asked(mention INTEGER, outgoing INTEGER, state INTEGER, origin INTEGER);
+        CREATE TABLE states(label TEXT, outgoing INTEGER, state INTEGER, origin INTEGER, PRIMARY KEY(label, outgoing))
+            WITHOUT ROWID;
+        CREATE TABLE depths(id INTEGER PRIMARY KEY, label TEXT UNIQUE, depth INTEGER);
+        """
+
+    /// The accounts whose lists one statement goes through. It keeps their entries in memory.
+    private static let listsAtOnce: Int = 16
+
+    let directory: AccountDirectory
+
+    private var sql: StatementCache { directory.sql }
+
+    func add(_ list: AskedList) throws {
+        try sql.run(
+            "INSERT INTO asked VALUES(?, ?, ?, ?)", directory.add(list.owner), list.direction == .followings,
+            Int(list.state.rawValue), Int(list.origin.rawValue))
+    }
+
+    /// Call it when the mentions have their labels, and before there are edges.
+    ///
+    /// If several users or services have the same list, the best state counts, since the graph has that list's edges.
+    func resolveStates() async throws {
+        try await directory.run(
+            """
+            INSERT INTO states SELECT label, outgoing, state, origin FROM asked CROSS JOIN mentions ON id = mention
+            WHERE asked.rowid BETWEEN ? AND ?
+            ON CONFLICT DO UPDATE SET state = min(state, excluded.state), origin = min(origin, excluded.origin)
+            """, upTo: sql.value("SELECT max(rowid) FROM asked") ?? 0)
+        if try hasListsOfFollowers { try sql.run("CREATE INDEX followers ON follows(target)") }
+    }
+
+    private var hasListsOfFollowers: Bool {
+        get throws { try sql.exists("SELECT 1 FROM asked WHERE NOT outgoing AND origin != ?", Self.dataset) }
+    }
+
+    private static let seed: Int = Int(AskedList.Origin.seed.rawValue)
+    private static let dataset: Int = Int(AskedList.Origin.dataset.rawValue)
+
+    /// Call it when the edges are there.
+    func findDepths() async throws {
+        try sql.run(
+            "INSERT OR IGNORE INTO depths(label, depth) SELECT label, 0 FROM states WHERE origin = ?", Self.seed)
+        let hasListsOfFollowers = try hasListsOfFollowers
+        // The accounts of one depth have consecutive ids.
+        var first = 1
+        while let last: Int = try sql.value("SELECT max(id) FROM depths"), first <= last {
+            for start in stride(from: first, through: last, by: Self.listsAtOnce) {
+                try step(from: start...min(last, start + Self.listsAtOnce - 1), alsoBackward: hasListsOfFollowers)
+                try Task.checkCancellation()
+                await Task.yield()
+            }
+            first = last + 1
+        }
+    }
+
+    private func step(from ids: ClosedRange<Int>, alsoBackward: Bool) throws {
+        try sql.run(
+            """
+            INSERT OR IGNORE INTO depths(label, depth)
+            SELECT target, depth + 1 FROM depths CROSS JOIN states USING(label) CROSS JOIN edges ON source = label
+            WHERE id BETWEEN ? AND ? AND outgoing AND origin != ?
+            """, ids.lowerBound, ids.upperBound, Self.dataset)
+        guard alsoBackward else { return }
+        try sql.run(
+            """
+            INSERT OR IGNORE INTO depths(label, depth)
+            SELECT source, depth + 1 FROM depths CROSS JOIN states USING(label) CROSS JOIN edges ON target = label
+            WHERE id BETWEEN ? AND ? AND NOT outgoing AND origin != ?
+            """, ids.lowerBound, ids.upperBound, Self.dataset)
+    }
+
+    /// Of an account's followings and followers, the worse state counts.
+    func place(of label: String) throws -> (depth: Int?, list: ListState) {
+        let (depth, state): (Int?, Int?) =
+            try sql.first(
+                "SELECT (SELECT depth FROM depths WHERE label = ?1), (SELECT max(state) FROM states WHERE label = ?1)",
+                label
+            ) { try ($0[0], $0[1]) } ?? (nil, nil)
+        return (depth, state.flatMap { ListState(rawValue: UInt8($0)) } ?? .notRead)
+    }
+
+    /// The accounts that are no seeds, and have a list that was skipped.
+    func foundAccountsWithSkippedLists() throws -> Int {
+        try sql.value(
+            "SELECT count(DISTINCT label) FROM states WHERE state = ? AND origin != ?", Int(ListState.skipped.rawValue),
+            Self.seed) ?? 0
+    }
+}
