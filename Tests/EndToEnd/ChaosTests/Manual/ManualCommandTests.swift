@@ -26,6 +26,9 @@ struct ManualCommandTests {
                 return try await reader.succeeds("dmcheck dataset export people -o alone.csv")
             }
             try reader.expect("alone.csv", has: reader.world.rows())
+
+            try await reader.next("--depth 1")
+            #expect(try reader.edges("crawl.graphml") == reader.world.follows(of: ["bsky.app", "near.example"]))
         }
     }
 
@@ -162,14 +165,6 @@ struct ManualCommandTests {
             try reader.expect("remaining.csv", has: remaining)
             #expect(try await !reader.run("dmcheck dataset graph people").contains("esa.int"))
 
-            try reader.turn(to: "Crawling.md")
-            try await reader.next("maxDepth=1")
-            try await eventually("the crawl has ended") { try await reader.isIdle("followings-bluesky") }
-            try await reader.next("--what follows")
-            let crawled = SampleWorld.handles + ["bsky.app", "near.example"]
-            let follows = reader.world.follows(of: crawled).filter { !$0.contains("esa.int") }
-            #expect(try reader.edges("crawl.graphml") == follows)
-
             try reader.turn(to: "Trust.md")
             try await reader.next("trust=sampled")
             let client = try #require(try await reader.json("client list")["items"].array.first?["id"].string)
@@ -179,6 +174,52 @@ struct ManualCommandTests {
             try reader.expect("reverted.csv", has: remaining.map { ["Name": $0["Name"] ?? "", "verdict": ""] })
         }
     }
+
+    @Test("a crawl is started, watched, stopped, continued and exported")
+    func I25_crawling() async throws {
+        try await ManualReader.follow("Crawling.md") { reader in
+            try await reader.keepRunning("dmcheck start") { try await reader.succeeds("dmcheck counts") }
+            try await reader.next("--limit 1")
+            try await reader.next("dmcheck counts", prints: "crawl         runs; 1 list waits, about")
+            try await reader.next("service stop", prints: "withdrawn  1 account")
+            try await reader.nextInBackground("service discover") {
+                try await reader.json("counts --service followings-bluesky")["done"] == 3
+            }
+            let counts = try await reader.run("dmcheck counts --service followings-bluesky")
+            #expect(counts.contains(try #require(reader.page.blocks("text").last)))
+
+            try await reader.next("--what accounts")
+            let crawled = ["bsky.app", "near.example", "far.example"]
+            #expect(try reader.edges("crawl.graphml") == reader.world.follows(of: crawled))
+            let accounts = try CSVTable(reader.file("accounts.csv")).rows.map {
+                [$0["screenName"], $0["depth"], $0["list"]]
+            }
+            #expect(Set(accounts) == Set(crawled.enumerated().map { [$1, "\($0)", "read"] }))
+            try reader.write(reader.page.blocks("sql").joined(), to: "query.sql")
+            try reader.write(Self.runQuery, to: "query.py")
+            #expect(try await reader.run("python3 query.py") == "bsky.app 0 1\nfar.example 2 1\nnear.example 1 1\n")
+            try await reader.next("check accounts.csv")
+            try reader.expect("answers.csv", has: crawled.map { _ in ["verdict": "dm", "followingsCount": "1"] })
+
+            try await reader.next("--service space")
+            try await eventually("the second crawl has ended") { try await reader.isIdle("space") }
+            try await reader.run("dmcheck export --service space --format graphml > space.graphml")
+            #expect(try reader.edges("space.graphml") == ["esa.int nature.com"])
+            try await reader.next("users recheck")
+        }
+    }
+
+    /// SQLite understands the query for DuckDB, once the files are tables of their names.
+    private static let runQuery = """
+        import csv, sqlite3
+        database = sqlite3.connect(":memory:")
+        for name in "follows.csv", "accounts.csv":
+            headings, *rows = csv.reader(open(name))
+            database.execute(f"CREATE TABLE '{name}'({','.join(headings)})")
+            database.executemany(f"INSERT INTO '{name}' VALUES({','.join('?' * len(headings))})", rows)
+        for row in database.execute(open("query.sql").read()):
+            print(*row)
+        """
 
     @Test("volunteering")
     func volunteering() async throws {

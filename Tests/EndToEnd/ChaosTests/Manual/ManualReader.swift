@@ -36,7 +36,7 @@ final class ManualReader {
     func skipShellBlocks() { blocks = [] }
 
     private func loadBlocks() {
-        let languages: Set<String> = ["sh", "python", "json", "csv", "text", "mermaid"]
+        let languages: Set<String> = ["sh", "python", "json", "csv", "sql", "text", "mermaid"]
         #expect(page.languages.isSubset(of: languages), "a shell block begins with ```sh")
         blocks = page.blocks("sh").filter { !Self.impossible.contains(where: $0.hasPrefix) }
     }
