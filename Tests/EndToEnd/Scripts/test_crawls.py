@@ -11,6 +11,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from collections import Counter
 from pathlib import Path
@@ -221,6 +222,29 @@ class Steering(WithStandIn):
         answers = rows_of(succeed("check", accounts, **self.variables).stdout)
         self.assertEqual({row["screenName"]: row["verdict"] for row in answers}, {handle(name): "dm" for name in self.follows})
         self.assertEqual(json.loads(self.run_command("dataset", "add", accounts, "--json"))["accounts"], 4)
+
+    def test_next_month_reads_the_old_lists_and_the_new_accounts(self):
+        self.set_world({"seed": ["ann"]})
+        self.add_seed(handle("seed"))
+        self.finish()
+        self.set_world({"seed": ["ann", "new"]})
+        time.sleep(1.1)
+        self.run_command("users", "recheck", "--older-than", "1s", "--service", SERVICE)
+        self.assertRegex(self.run_command("service", "stop", SERVICE), "(?s)still waiting +2 lists.*service pause")
+        self.assertIn("was stopped, but 2 lists wait", self.counts()["discovery"]["status"])
+        self.run_command("service", "discover", SERVICE)
+        self.finish()
+        self.assertEqual(self.readings(), {"seed": 2, "ann": 2, "new": 1})
+
+    def test_a_list_that_only_a_dataset_lacks_does_not_limit_the_crawl(self):
+        self.set_world({"seed": ["ann"], "busy": ["a", "b", "c"]})
+        self.set("maxConnections=2")
+        self.assertIn("has had no crawl", self.run_command("service", "stop", "followers-bluesky"))
+        self.add_seed(handle("seed"))
+        (self.folder / "people.csv").write_text("handle\nbusy.example\n")
+        self.run_command("dataset", "add", self.folder / "people.csv", "--ask", "followings")
+        self.finish()
+        self.assertEqual([self.counts()["discovery"][key] for key in ("skippedRelations", "status")], [3, "has ended"])
 
     def test_a_suspended_account_has_no_edges(self):
         self.set_world({"seed": ["ann"], "ann": ["bo"]})

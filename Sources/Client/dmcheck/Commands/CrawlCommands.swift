@@ -21,16 +21,21 @@ extension ServiceCommand {
             let service = try await cluster.answer(to: .stopCrawl(service: name))
             guard !cluster.json else { return Terminal.output(try service.json.line) }
 
+            // The stop is in force, so a failure here is no error.
+            let counts: Counts? = try? await cluster.answer(to: .counts(service: name)).value
+            if let counts, counts.discovery?.status == nil { return Terminal.output("\(name) has had no crawl") }
             Terminal.output(
                 "the crawl of \(name) is stopped; to continue it, run \(cluster.advice("service discover \(name)"))")
-            // The stop is in force, so a failure here is no error.
-            guard let counts = try? await cluster.answer(to: .counts(service: name)).value else { return }
+            guard let counts else { return }
             var facts = [(name: "withdrawn", value: Wording.count(counts.discovery?.stopped ?? 0, "account"))]
             if counts.leased > 0 { facts.append(("being read", Wording.count(counts.leased, "list"))) }
-            if counts.pending + counts.bucketed > 0 {
-                facts.append(("still waiting", Wording.count(counts.pending + counts.bucketed, "list")))
-            }
+            let waiting: Int = counts.pending + counts.bucketed
+            if waiting > 0 { facts.append(("still waiting", Wording.count(waiting, "list"))) }
             Terminal.output(TextTable.facts(facts))
+            guard waiting > 0 else { return }
+            Terminal.output(
+                "those are seeds, rechecks or a dataset's; to hold them back too, run \(cluster.advice("service pause \(name)"))"
+            )
         }
     }
 
@@ -56,7 +61,7 @@ extension ServiceCommand {
         private func discover(with client: ClusterClient) async throws -> String {
             let service = try await client.send(.service(name))
             guard service.schema == "users" else { return "nothing is left to continue: \(name) reads no lists" }
-            let existing = try await client.serviceNames()
+            let existing = try await client.usableServices()
             let targets = service.discoversFor.filter(existing.contains)
             let tasksBefore = try await tasks(of: targets, client)
             _ = try await client.send(.discoverUsers(service: name))
@@ -67,7 +72,9 @@ extension ServiceCommand {
             let isRunning = discovery.map { $0.running ?? true } ?? false
             let hasNewTasks = try await tasks(of: targets, client) > tasksBefore
             if isRunning || hasNewTasks {
-                return "discovery continues; see \(cluster.advice("counts --service \(name)"))"
+                // A crawl that only feeds other services has no work of its own to show.
+                let busy: String = isRunning || targets.contains(name) ? name : targets.first ?? name
+                return "discovery continues; see \(cluster.advice("counts --service \(busy)"))"
             }
             let reason = discovery?.status.map { "the crawl \($0)" } ?? "\(name) has had no crawl"
             return "nothing is left to continue with the present settings: \(reason)"
@@ -99,19 +106,18 @@ struct CrawlWarnings {
     }
 
     private func unknownTargets(of service: Service) async -> [String] {
-        guard let existing = try? await cluster.connected({ try await $0.serviceNames() }) else { return [] }
+        guard let existing = try? await cluster.connected({ try await $0.usableServices() }) else { return [] }
         return service.discoversFor.filter { !existing.contains($0) }.map {
-            "discoverFor names \($0), but there is no such service, so found accounts get no task in it; "
+            "discoverFor names \($0), but there is no such service, or it is revoked, so found accounts get no task in it; "
                 + "see \(cluster.advice("service list"))"
         }
     }
 
     private func haveFoundAccountsToWait(in service: Service) async -> Bool {
         func counts(of name: String) async -> Counts? { try? await cluster.answer(to: .counts(service: name)).value }
-        guard let discovery = await counts(of: service.name)?.discovery, discovery.discovered > discovery.stopped ?? 0
-        else {
-            return false
-        }
+        guard let discovery = await counts(of: service.name)?.discovery else { return false }
+        let withdrawn: Int = discovery.stopped ?? 0
+        guard discovery.discovered > withdrawn else { return false }
         for target in service.discoversFor where await counts(of: target)?.unfinished ?? 0 > 0 { return true }
         return false
     }
@@ -126,9 +132,9 @@ extension Service {
 }
 
 extension ClusterClient {
-    fileprivate func serviceNames() async throws -> Set<String> {
+    fileprivate func usableServices() async throws -> Set<String> {
         var names: Set<String> = []
-        for try await service in items(of: .services) { names.insert(service.name) }
+        for try await service in items(of: .services) where service.state != "revoked" { names.insert(service.name) }
         return names
     }
 }

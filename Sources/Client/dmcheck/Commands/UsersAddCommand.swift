@@ -99,9 +99,12 @@ struct UsersAddCommand: AsyncParsableCommand {
         if wereAllChecked(upload.outcome) {
             let question =
                 lane.service.map { " --service \($0)" } ?? questions.ask.map { " --ask \($0.shellWord)" } ?? ""
+            let mayCrawl: Bool = lane.service != nil || questions.ask?.contains("follow") == true
             let notice =
                 "every account was checked before, so nothing will happen; to check again what is older than 20 days, run "
                 + cluster.advice("users recheck --older-than 20d\(question)")
+                + (mayCrawl
+                    ? "; to continue a crawl under higher limits, run \(cluster.advice("service discover NAME"))" : "")
             if cluster.json { Terminal.printError("dmcheck: \(notice)") } else { Terminal.output(notice) }
         }
     }

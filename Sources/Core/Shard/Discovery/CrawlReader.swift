@@ -20,6 +20,8 @@ struct CrawlReader: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservatio
         let feeders = graph.listServices.filter { $0 == service || context.discoveryTargets(of: $0).contains(service) }
         crawl.underWay = feeders.reduce(unattributed) { $0 + underWay(in: $1) }
         if context.schema(of: service) == .users { try notePace(of: service, in: &crawl) }
+        crawl.hasSkippedLists =
+            try counts.skippedRelations > 0 && graph.skipped.includeCrawl(ofService: queues.number(of: service))
         counts.crawl = crawl
         return counts
     }

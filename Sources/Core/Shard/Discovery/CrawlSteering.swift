@@ -3,6 +3,9 @@ import Values
 
 /// Carries out what an operator does to a crawl: it adds seeds, and begins the jobs of a stop or of `service discover`.
 struct CrawlSteering: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, UsesGraph {
+    /// Stands for a service that has no number in this shard. It can still have asked for the tasks of others.
+    private static let serviceWithoutTasks: Int64 = -1
+
     let stores: Stores
 
     private var paths: CrawlPaths { CrawlPaths(stores: stores) }
@@ -14,9 +17,8 @@ struct CrawlSteering: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Use
         for service in context.configuration.services where service.runs.present > 0 {
             let before = earlier.first { $0.name == service.name }?.runs ?? CrawlRuns()
             let number = queues.services.firstIndex(of: service.name).map(Int64.init)
-            // Without tasks of its own in this shard, the service can still have asked for those of others.
             if service.runs.afterStop > before.afterStop {
-                try graph.jobs.save(GraphJob(kind: .withdrawStopped, subject: number ?? -1))
+                try graph.jobs.save(GraphJob(kind: .withdrawStopped, subject: number ?? Self.serviceWithoutTasks))
             }
             if service.runs.afterDiscover > before.afterDiscover, let number {
                 try graph.jobs.save(GraphJob(kind: .followEntrances, subject: number))

@@ -16,21 +16,31 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
 
     // MARK: In the list's shard
 
-    /// Queues the owner's current list, or records that it is beyond `maxDepth`. With `again`, also a list that was
-    /// followed before.
+    /// Queues the owner's current list, or records that it is beyond `maxDepth` or `maxConnections`. With `again`, also a
+    /// list that was followed before.
     func followCurrentList(of owner: ListOwner, again: Bool = false) throws {
+        let obeysPresentLimits: Bool = context.version.includes(.discoveryPasses)
+        if obeysPresentLimits, try graph.skipped.size(of: owner.id) != nil { try countIfSkipped(owner.id) }
         guard owner.lists > 0, let lead = try paths.lead(of: owner), let history = try ListHistory(owner, in: lists),
             let number = try history.currentList(),
             var list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
             again || list.state == .complete || list.state == .interrupted
         else { return }
         let service = history.service
+        if obeysPresentLimits, list.size > service.settings.maxConnections {
+            try liftStop(.dailyBudget, of: list.id, service.name)
+            return try countIfSkipped(owner.id)
+        }
         var isRepeated = list.state == .followed
         list.state = .followed
         try graph.lists.save(list)
         guard lead.depth < service.settings.maxDepth else {
-            if !isRepeated { try leaveOut(list.size, of: list.id, .maxDepth, service.name) }
-            return
+            if isRepeated {
+                guard obeysPresentLimits else { return }
+                // The limit may have been lowered since the list was followed.
+                for reason in [DiscoveryStop.maxDepth, .dailyBudget] { try liftStop(reason, of: list.id, service.name) }
+            }
+            return try leaveOut(list.size, of: list.id, .maxDepth, service.name)
         }
         if isRepeated {
             try liftStop(.dailyBudget, of: list.id, service.name)
@@ -149,7 +159,17 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
         }
         let row: ObservationRow? = try Findings(of: user, for: service.name, in: observations).decision?.row
         let size: Int = max(row?.details.listSize ?? 0, service.settings.maxConnections + 1)
-        try graph.skipped.set(row?.verdict == .skipped ? size : nil, of: id, in: service.name)
+        let skipped: Int? = try row?.verdict == .skipped ? size : sizeOfOverlongList(of: id, in: service)
+        try graph.skipped.set(skipped, of: id, in: service.name)
+    }
+
+    /// The size of a crawl's list that was read under a higher limit than the present one, and so leads nowhere.
+    private func sizeOfOverlongList(of id: OwnerID, in service: Service) throws -> Int? {
+        guard context.version.includes(.discoveryPasses), let owner = try graph.lists.owner(id), owner.lists > 0,
+            try paths.lead(of: owner) != nil, let number = try ListHistory(owner, in: lists)?.currentList(),
+            let size = try graph.lists.list(ListID(owner: id, number: number))?.size
+        else { return nil }
+        return size > service.settings.maxConnections ? size : nil
     }
 
     // MARK: Reading

@@ -2,7 +2,7 @@ import ShardMessages
 import ShardStore
 import Values
 
-/// The owners whose current list was skipped, with its length. The sum is what `maxConnections` costs.
+/// The owners whose current list was skipped, or is too long to be followed, with its length. The sum is what `maxConnections` costs.
 struct SkippedLists {
     static let table: String = "CREATE TABLE skipped_lists(owner INTEGER PRIMARY KEY, size INTEGER NOT NULL) STRICT;"
 
@@ -15,6 +15,14 @@ struct SkippedLists {
 
     func first(from owner: OwnerID) throws -> OwnerID? {
         try sql.first("SELECT owner FROM skipped_lists WHERE owner >= ? ORDER BY owner", owner) { try $0[0] }
+    }
+
+    /// Whether any of them belongs to the service's crawl, and not only to a dataset. A seed has no row among the owners.
+    func includeCrawl(ofService number: Int) throws -> Bool {
+        try sql.scan(
+            "SELECT owner FROM skipped_lists LEFT JOIN list_owners ON id = owner WHERE depth IS NOT ?",
+            ListOwner.outsideCrawl
+        ) { try ($0[0] as OwnerID).service == number ? true : nil } ?? false
     }
 
     /// - Parameter size: `nil` if the owner's list is not skipped.

@@ -12,6 +12,8 @@ package struct CrawlCounts: Hashable, Sendable, PackedRecord {
     /// The lists that were reported lately, and when the first of their leases was granted.
     package var recentLists: Int = 0
     package var recentSince: Timestamp?
+    /// Whether `maxConnections` has left out a list of the crawl, and not only those of datasets.
+    package var hasSkippedLists: Bool = false
 
     package init() {}
 
@@ -21,6 +23,7 @@ package struct CrawlCounts: Hashable, Sendable, PackedRecord {
         lastSeedRun = [lastSeedRun, other.lastSeedRun].compactMap(\.self).max()
         recentLists += other.recentLists
         recentSince = [recentSince, other.recentSince].compactMap(\.self).min()
+        hasSkippedLists = hasSkippedLists || other.hasSkippedLists
     }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
@@ -28,6 +31,7 @@ package struct CrawlCounts: Hashable, Sendable, PackedRecord {
         (counts.underWay, counts.stopped) = try (coder.next(\.underWay), coder.next(\.stopped))
         counts.lastSeedRun = try coder.next(\.lastSeedRun)
         (counts.recentLists, counts.recentSince) = try (coder.next(\.recentLists), coder.next(\.recentSince))
+        counts.hasSkippedLists = try coder.next(\.hasSkippedLists)
         return counts
     }
 }

@@ -26,7 +26,10 @@ struct CrawlStatus {
         guard crawl.lastSeedRun != nil || hasFollowedLists else { return nil }
     }
 
-    private var isStopped: Bool { service.runs.isStopped && crawl.lastSeedRun ?? 0 < service.runs.afterStop }
+    private var isStopped: Bool {
+        let hasLaterSeed: Bool = crawl.lastSeedRun.map { $0 >= service.runs.afterStop } ?? false
+        return service.runs.isStopped && !hasLaterSeed
+    }
 
     var isRunning: Bool { !isStopped && service.state != .revoked && waiting + found.ownUnderWay > 0 }
 
@@ -39,29 +42,40 @@ struct CrawlStatus {
     func sentence(at now: Timestamp) -> String {
         let command = "\"dmcheck service discover \(service.name)\""
         if service.state == .revoked { return "has ended, because the service is revoked" }
-        if isStopped { return "was stopped; to continue it, run \(command)" }
+        if isStopped {
+            let rest = waiting == 0 ? "" : ", but \(waitingLists) that a stop does not withdraw"
+            return "was stopped\(rest); to continue it, run \(command)"
+        }
         if isRunning { return progress(at: now) }
 
         if let unknown = service.discoversFor.first(where: { registry.service($0) == nil }) {
             return "has ended, because \(unknown) in discoverFor is no service; correct that, and run \(command)"
+        }
+        if let revoked = service.discoversFor.first(where: { registry.service($0)?.state == .revoked }) {
+            return "has ended, because \(revoked) in discoverFor is revoked; correct that, and run \(command)"
         }
         if found[.dailyBudget] > 0 {
             return service.settings.resumeDaily
                 ? "was ended by dailyBudget, and goes on after midnight UTC; to continue it now, raise that limit and run \(command)"
                 : "was ended by dailyBudget; to continue it, raise that limit or wait for midnight UTC, and run \(command)"
         }
-        let limits = [("maxDepth", found[.maxDepth]), ("maxConnections", found.skippedRelations)].filter { $1 > 0 }.map(
-            \.0)
-        guard !limits.isEmpty else { return "has ended" }
+        let hasSkippedLists: Bool = found.crawl?.hasSkippedLists ?? (found.skippedRelations > 0)
+        let limits = (found[.maxDepth] > 0 ? ["maxDepth"] : []) + (hasSkippedLists ? ["maxConnections"] : [])
+        guard !limits.isEmpty else {
+            return service.runs.isStopped
+                ? "has ended for the seeds since its stop; to continue the earlier ones too, run \(command)"
+                : "has ended"
+        }
         return "was ended by \(limits.joined(separator: " and ")); to go further, raise "
             + "\(limits.count == 1 ? "that limit" : "a limit") and run \(command)"
     }
 
+    private var waitingLists: String { waiting == 1 ? "1 list waits" : "\(waiting) lists wait" }
+
     private func progress(at now: Timestamp) -> String {
         guard waiting > 0 else { return "runs; it goes over the stored lists" }
-        let lists = waiting == 1 ? "1 list waits" : "\(waiting) lists wait"
-        if service.state == .paused { return "runs, but the service is paused; \(lists)" }
-        return "runs; \(lists)"
+        if service.state == .paused { return "runs, but the service is paused; \(waitingLists)" }
+        return "runs; \(waitingLists)"
             + (secondsLeft(at: now).map { ", about \(Wording.duration(seconds: $0)) left for that" } ?? "")
     }
 }

@@ -137,6 +137,28 @@ struct CrawlSteeringTests {
         #expect(left == 0)
     }
 
+    @Test(
+        "a stored list leads nowhere under a lower limit, which is named until it is raised again",
+        arguments: [false, true])
+    func I25_lowerLimit(isDepth: Bool) throws {
+        let crawl = try crawl()
+        func go(depth: Int, connections: Int) throws -> [Int] {
+            try steer(crawl, .stop)
+            try crawl.shards.configure(.followings) {
+                ($0.settings.maxDepth, $0.settings.maxConnections) = (depth, connections)
+            }
+            try steer(crawl, .discover)
+            let counts = try crawl.discovery()
+            #expect(counts.crawl?.hasSkippedLists == (counts.skippedRelations > 0))
+            return [try waiting(in: crawl), counts[.maxDepth], counts.skippedRelations]
+        }
+        for _ in 0..<2 {
+            let lowered = try isDepth ? go(depth: 0, connections: 10) : go(depth: 2, connections: 9)
+            #expect(lowered == (isDepth ? [0, 10, 0] : [0, 0, 10]))
+        }
+        #expect(try go(depth: 2, connections: 10) == [10, 0, 0])
+    }
+
     @Test("the work of one crawl is not under way for another service")
     func ownWork() throws {
         let crawl = try Crawl { ($0.maxDepth, $0.discoverFor) = (1, [.dmcheck]) }
