@@ -353,16 +353,29 @@ struct LeasingContext: Sendable {
     }
 
     /// The reachable shards that may have work in that lane.
-    func shardsWithWork(for service: ServiceName, lane: Lane, without exhausted: Set<ExhaustedShard>) -> [ShardID] {
+    func shardsWithWork(for service: ServiceName, lane: Lane, without exhausted: Set<ShardLane>) -> [ShardID] {
         node.readiness.shards(of: service, lane: lane)
-            .filter { node.serves($0) && !exhausted.contains(ExhaustedShard(shard: $0, lane: lane)) }
+            .filter { node.serves($0) && !exhausted.contains(ShardLane(shard: $0, lane: lane)) }
     }
 
     /// The shards that may have work, in a random order that nothing a client sends can influence.
-    mutating func shuffledShards(of service: ServiceName, lane: Lane, without exhausted: Set<ExhaustedShard>)
+    mutating func shuffledShards(of service: ServiceName, lane: Lane, without exhausted: Set<ShardLane>)
         -> [ShardID]
     {
         node.agenda.entropy.permutation(of: shardsWithWork(for: service, lane: lane, without: exhausted))
+    }
+
+    /// Asks the order's shard what it would do. During an upgrade it may not understand that, and is believed to have work.
+    mutating func preview(_ order: GrantOrder, _ next: Continuation) {
+        let ticket: Ticket = node.agenda.ticket(next)
+        guard node.registry.stateVersion >= StateVersion.grantPreviews else {
+            return node.agenda.complete(ticket, with: .answer(.mayGrant(GrantPreview(hasWork: true))))
+        }
+        node.ask(.mayGrant(order), of: order.lease.shard, ticket: ticket)
+    }
+
+    mutating func retrySeconds(of client: ClientID, in crowd: RetrySchedule.Crowd) -> Int {
+        node.requests.retries.book(client, in: crowd, at: node.now.monotonic, random: node.agenda.entropy.word())
     }
 
     // Overload: see `ClientLoad`. `takeTurn` returns whether the operation may go on at once, and otherwise replies.
@@ -380,6 +393,9 @@ struct LeasingContext: Sendable {
     func workRound(of service: ServiceName) -> UInt64 { node.readiness.round(of: service) }
     mutating func wait(for service: ServiceName, triedIn round: UInt64) -> Bool {
         node.readiness.wait(current, for: service, triedIn: round)
+    }
+    mutating func watchOthers(than service: ServiceName, isFirst: Bool) {
+        node.readiness.watchOthers(current, than: service, isFirst: isFirst)
     }
     mutating func stopWaiting(for service: ServiceName) -> Bool { node.readiness.stopWaiting(current, for: service) }
     mutating func wakeNextWaiter(_ service: ServiceName) { node.readiness.wake(1, for: service, in: &node.agenda) }

@@ -51,8 +51,13 @@ package enum Limits {
     static let workCountPatience = Duration.seconds(50)
     /// The retry delay after a refusal because of overload or a missing leader.
     static let busyRetrySeconds = 1
-    /// The retry delay after an empty answer. New work is visible within a second.
-    static let emptyRetrySeconds = 1
+    /// After an empty answer, so many clients of a service are told to return to this node in each of the next seconds.
+    static let retriesPerSecond: Int = 5
+    /// The retry delay of the others. With it, the most clients that a node takes send about 160 requests a second for each
+    /// service. It is shorter than a connection may stay idle.
+    static let crowdRetrySeconds: ClosedRange<Int> = 20...40
+    /// The shards that a lease request previews together, if the first has no work for its client.
+    static let previewsAtOnce: Int = 64
     /// The retry delay when the cap is reached. It can be long, because the client knows when it ends a lease.
     static let capRetrySeconds = 5
     /// Reservation rounds of one lease request.
@@ -178,6 +183,9 @@ package enum Limits {
     package static let services = 100
     /// Entries of the registry's log kept before they are compacted.
     static let registryEntriesKept: UInt64 = 64
+    /// The registry's image lists the clients of every invite. For so many of them, one more use may stay in the log alone.
+    /// So a use causes about 600 bytes of images, however long the lists are.
+    static let imageClientsPerLoggedUse: Int = 64
 
     /// Members of a cluster, including joining ones: twice the largest ring whose balance is tested.
     static let members = 400

@@ -37,6 +37,8 @@ package struct ListClients: APIOperation {
         answers: .json(200, "A page of clients"))
     @QueryItem(.valid(.clientStates), note: "one or more, with commas; all if not given") package var state: String? =
         nil
+    @QueryItem(note: "only the throttled and the quarantined, also if they have unregistered since")
+    package var sanctioned: Bool = false
 }
 
 package struct ListClientActivity: APIOperation {
@@ -110,6 +112,9 @@ extension Call {
     public static func clients(inStates states: [String]) -> Self where Answer == Page<Client> {
         Self(ListClients(state: states.joined(separator: ",")))
     }
+
+    /// The throttled and the quarantined clients, also those that have unregistered. An older node refuses the call.
+    package static var sanctionedClients: Call<Page<Client>> { .init(ListClients(sanctioned: true)) }
 
     /// A client's activity log between two times (RFC 3339).
     public static func clientActivity(_ id: String, from: String? = nil, to: String? = nil) -> Self

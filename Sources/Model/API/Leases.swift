@@ -75,6 +75,8 @@ public struct LeaseRequest: Model {
     public var leaseSeconds: Int? = nil
     /// The most users in one lease. An older node refuses the field.
     @Field(.range(1...Int(Int32.max)), note: "in one lease; limited by bucketSize") public var maxUsers: Int? = nil
+    /// Whether new work in another service ends the wait. An older node refuses the field.
+    @Field(note: "true: new work in another service ends the wait") public var watchOthers: Bool? = nil
 
     package init() { self.init(count: 1) }
 

@@ -16,7 +16,7 @@ package struct HTTPLimits: Sendable {
     /// Timeout for the peer's TLS `close_notify`. It is short because many clients never send one, and a stopping node
     /// waits for every idle connection.
     static let tlsShutdownTimeout = TimeAmount.seconds(2)
-    /// Maximum number of connections: 168 MiB at about 42 KiB each. Beyond it, the longest idle connection is closed.
+    /// Maximum number of connections: 232 MiB at about 58 KiB each. Beyond it, the longest idle connection is closed.
     package var connections = 4096
     /// Connections per source: a quarter, so that one address leaves room for others. A university or a local proxy may
     /// be a single source; it needs more only with over a thousand simultaneous requests.

@@ -54,6 +54,9 @@ package protocol PageSource: Sendable {
     /// The figures of the overview, which would take a call for each service.
     func totals() async throws -> WorkTotals
 
+    /// The first clients of `GET /v1/clients`, in at most so many of its largest pages. It has a cursor if there are more.
+    func clients(pages: Int) async throws -> Page<Client>
+
     /// What clients reported about a user. The origin of a verdict also counts all their other work.
     func observations(of user: String, in service: String) async throws -> [Detailed<ClientObservation>]
 }

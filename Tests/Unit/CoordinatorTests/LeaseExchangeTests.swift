@@ -167,6 +167,45 @@ struct LeaseExchangeTests {
         #expect(empty.retryAfterSeconds != nil)
     }
 
+    @Test("if the hints show work, but no preview does, nothing is committed, and the first cool-down's end is told")
+    func I24_previewsWithoutWork() throws {
+        let test = try TestNode()
+        test.script.onQuery = { query, shard in
+            guard case .mayGrant = query else { return nil }
+            return .mayGrant(
+                GrantPreview(hasWork: false, coolDownEnd: Timestamp(milliseconds: 9000 + Int64(shard.index))))
+        }
+        try test.announce(test.shards)
+        test.script.forget()
+        let answer = try test.answer(to: test.order()).get()
+        try test.node.run(for: .seconds(1))
+        #expect(answer.leases == [])
+        #expect(answer.coolDownEnd == Timestamp(milliseconds: 9000))
+        #expect(test.script.commands.map { name(of: $0.command) } == [])
+    }
+
+    @Test("work that only a proven client may take is found, and a slot is reserved only where it is")
+    func workForProvenClient() throws {
+        let (test, shard) = try nodeWithWork()
+        _ = try test.answer(to: test.order())
+        var proven = mayLease(users: 180)
+        proven.isProven = true
+        test.script.onQuery = { query, asked in
+            switch query {
+            case .mayLease: .mayLease(proven)
+            case .mayGrant(let order): .mayGrant(GrantPreview(hasWork: order.isProven && asked == shard))
+            default: nil
+            }
+        }
+        try test.announce(test.shards)
+        test.script.forget()
+        #expect(try test.answer(to: test.order()).leases?.count == 1)
+        let named = test.script.exchange.compactMap {
+            if case .reserve(let asked) = $0.command { asked.normalShards } else { nil }
+        }
+        #expect(named.map(\.first) == [shard])
+    }
+
     @Test("a refusal for the window is committed, so that it is counted")
     func windowRefusalIsCounted() throws {
         let test = try TestNode()

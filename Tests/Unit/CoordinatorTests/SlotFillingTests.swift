@@ -9,11 +9,12 @@ import Values
 struct SlotFillingTests {
     /// The states that a slot can be in, with both kinds of replay.
     enum Start: CaseIterable {
-        case granting, fencing, moving, recallingGranted, recallingUndecided, granted, closed
+        case granting, fencing, previewing, moving, recallingGranted, recallingUndecided, granted, closed
     }
 
     enum Input: CaseIterable {
         case granted, refused, refusedByLastShard, moved, otherOutcome, lost, recalled, recalledNothing, recallFailed
+        case foundWork
     }
 
     enum Expected {
@@ -34,8 +35,10 @@ struct SlotFillingTests {
 
     private static let table: [(starts: [Start], inputs: [Input], expected: Expected)] = [
         ([.granting, .fencing], [.granted], .becomes(.granted(record), .take(record))),
-        ([.granting, .fencing], [.refused], .becomes(.moving, .move(to: shards[1]))),
-        ([.granting, .fencing], [.refusedByLastShard], .becomes(.closed, .giveUp)),
+        ([.granting, .fencing], [.refused], .becomes(.previewing(shards[1]), .preview(shards[1]))),
+        ([.granting, .fencing, .previewing], [.refusedByLastShard], .becomes(.closed, .giveUp)),
+        ([.previewing], [.foundWork], .becomes(.moving, .move(to: shards[1]))),
+        ([.previewing], [.refused], .becomes(.previewing(shards[2]), .preview(shards[2]))),
         ([.granting], [.moved, .otherOutcome, .lost], .becomes(.fencing, .fence)),
         ([.fencing], [.moved, .otherOutcome, .lost], .becomes(.closed, .leaveToSettlement)),
         ([.moving], [.moved], .becomes(.granting, .grant)),
@@ -57,6 +60,14 @@ struct SlotFillingTests {
             .ignored(because: "a slot sends no command before its recall is answered, and that answer is still to come")
         ),
         (
+            [.previewing], [.granted, .moved, .otherOutcome, .lost] + recallReplies,
+            .ignored(because: "the last ask was refused for good, and a preview that is lost shows no work")
+        ),
+        (
+            [.granting, .fencing, .moving, .recallingGranted, .recallingUndecided], [.foundWork],
+            .ignored(because: "a slot does nothing else until its preview is answered")
+        ),
+        (
             [.granted], Input.allCases,
             .ignored(because: "a grant is final: no other ask of the slot is open, and the lease ends at its own shard")
         ),
@@ -67,15 +78,16 @@ struct SlotFillingTests {
     ]
 
     private func slot(_ start: Start) -> SlotFilling {
-        func fresh(after input: Input) -> SlotFilling {
+        func fresh(after inputs: Input...) -> SlotFilling {
             var slot = SlotFilling(Self.firstAsk)
-            _ = slot.handle(event(input))
+            for input in inputs { _ = slot.handle(event(input)) }
             return slot
         }
         return switch start {
         case .granting: SlotFilling(Self.firstAsk)
         case .fencing: fresh(after: .lost)
-        case .moving: fresh(after: .refused)
+        case .previewing: fresh(after: .refused)
+        case .moving: fresh(after: .refused, .foundWork)
         case .recallingGranted: replayed(granted: true, undecided: false)
         case .recallingUndecided: replayed(granted: false, undecided: true)
         case .granted: fresh(after: .granted)
@@ -92,6 +104,7 @@ struct SlotFillingTests {
         case .granted: .granted(Self.record)
         case .refused: .refused(alternatives: Self.shards)
         case .refusedByLastShard: .refused(alternatives: [Self.shards[0]])
+        case .foundWork: .foundWork
         case .moved: .moved(Self.nextAsk)
         case .otherOutcome: .otherOutcome
         case .lost: .lost
@@ -135,7 +148,8 @@ struct SlotFillingTests {
     func asksEachShardOnce() {
         var slot = SlotFilling(Self.firstAsk)
         for (secret, shard) in zip([6, 7], Self.shards.dropFirst()) {
-            #expect(slot.handle(event(.refused)) == .move(to: shard))
+            #expect(slot.handle(event(.refused)) == .preview(shard))
+            #expect(slot.handle(.foundWork) == .move(to: shard))
             #expect(slot.handle(.moved(ask(1, at: shard, secret: UInt128(secret)))) == .grant)
         }
         #expect(slot.handle(event(.refused)) == .giveUp)

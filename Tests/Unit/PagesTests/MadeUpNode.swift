@@ -29,6 +29,8 @@ struct MadeUpNode: PageSource {
         throw Self.unknown
     }
 
+    func clients(pages: Int) async throws -> Page<Client> { throw Self.unknown }
+
     func observations(of user: String, in service: String) async throws -> [Detailed<ClientObservation>] { [] }
 
     private static var unknown: HTTPProblem { HTTPProblem(slug: .conflict, detail: "the node is made up") }

@@ -313,6 +313,25 @@ struct ClientsTests {
         }
         #expect(seen.sorted() == ids.sorted())
     }
+
+    @Test("the sanctioned are listed without the others, also those that have unregistered")
+    func listingSanctioned() throws {
+        let shards = try Shards()
+        let all = (1...9).map { Volunteer($0) }
+        for volunteer in all { try shards.register(volunteer) }
+        for number in [2, 7] { try shards.apply(.quarantine(all[number].id, reason: "odd")) }
+        for volunteer in all[4...7] {
+            _ = try shards.beginUnregister(volunteer.id, by: .client(volunteer.secret))
+        }
+        var seen: [ClientID] = []
+        var page = Page(limit: 2)
+        while case .clients(let part) = try shards.query(.clients(page, .sanctioned)) {
+            seen += part.items.map(\.id)
+            guard let next = part.next else { break }
+            page.after = next
+        }
+        #expect(seen == [all[2].id, all[7].id])
+    }
 }
 
 extension QueryResult {

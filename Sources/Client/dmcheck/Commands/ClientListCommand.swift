@@ -2,6 +2,7 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 import Foundation
+import Values
 
 struct ClientListCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -31,27 +32,47 @@ struct ClientListCommand: AsyncParsableCommand {
         }
     }
 
-    /// Filters here and not on the node, because the counts need all clients, and an older node cannot filter.
     func run() async throws {
         let states = Array(state.joined())
-        guard !cluster.json else {
-            return try await cluster.list(
-                .clients, TextTable(), where: { states.isEmpty || states.map(\.rawValue).contains($0.state) },
-                { _ in [] })
-        }
-        let roster: ClientRoster = try await cluster.connected { connection in
+        try await cluster.connected { connection in
+            let totals: [String: Int]? = try await totalsOfCrowd(wanting: states, at: connection)
+            let listing: Call<Page<Client>> = totals == nil ? .clients : .sanctionedClients
+            guard !cluster.json else {
+                return try await cluster.list(
+                    listing, over: connection, TextTable(),
+                    where: { states.isEmpty || states.map(\.rawValue).contains($0.state) }, { _ in [] })
+            }
             var clients: [Client] = []
-            for try await client in connection.items(of: .clients) { clients.append(client) }
-            return ClientRoster(clients, at: Date())
+            for try await client in connection.items(of: listing) { clients.append(client) }
+            show(ClientRoster(clients, at: Date()), in: states, totals: totals)
         }
+    }
+
+    /// The number of clients in each state, if they are many and the node can list only those that are wanted.
+    private func totalsOfCrowd(wanting states: [ClientRoster.State], at connection: ClusterClient) async throws
+        -> [String: Int]?
+    {
+        guard !states.isEmpty, states.allSatisfy({ $0 == .quarantined || $0 == .throttled }) else { return nil }
+        let totals: [String: Int] = try await connection.send(.stats).clientsByState
+        guard totals.values.reduce(0, +) > CommonLimits.pageItems else { return nil }
+        // An older node refuses the call.
+        let trial: Page<Client>? = try? await connection.send(.sanctionedClients.asking("limit", 1))
+        return trial == nil ? nil : totals
+    }
+
+    /// - Parameter totals: `nil` if the roster has all clients.
+    private func show(_ roster: ClientRoster, in states: [ClientRoster.State], totals: [String: Int]?) {
         var table = TextTable(
             "ID", "NAME", "STATE", "LAST ACCESS", "ASSIGNED", "DONE", "DEAD", "RELEASED", "HELD", "RELIABILITY",
             "FAULTS")
         for line in table.lines(roster.clients(in: states).map(\.cells)) { Terminal.output(line) }
-        let counts = ClientRoster.State.allCases.map {
-            "\(roster.clients(in: [$0]).count) \($0.rawValue)\(roster.remark(on: $0))"
+        let counts = ClientRoster.State.allCases.map { state in
+            // Only the roster has the quarantines of those that have unregistered.
+            let count: Int = max(roster.clients(in: [state]).count, totals?[state.rawValue] ?? 0)
+            return "\(count) \(state.rawValue)\(roster.remark(on: state))"
         }
-        Terminal.output("\n\(Wording.count(roster.clients().count, "client")): \(counts.joined(separator: ", "))")
+        let total: Int = totals?.values.reduce(0, +) ?? roster.clients().count
+        Terminal.output("\n\(Wording.count(total, "client")): \(counts.joined(separator: ", "))")
         // The first rows of a long list have scrolled away.
         if states.isEmpty, !roster.clients(in: [.quarantined, .throttled]).isEmpty {
             Terminal.output("to see who gets no work: \(cluster.advice("client list --state quarantined,throttled"))")

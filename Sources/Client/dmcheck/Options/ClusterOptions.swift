@@ -98,16 +98,21 @@ struct ClusterOptions: ParsableArguments {
         _ call: Call<Page<Item>>, at socket: String? = nil, limit: Int? = nil, _ table: TextTable,
         where isWanted: (Item) -> Bool = { _ in true }, _ cells: @escaping (Item) -> [String]
     ) async throws {
-        try await connected(at: socket) { client in
-            var output = ListingOutput(json: json, table: table, cells: cells)
-            var left = limit ?? .max
-            for try await item in client.items(of: call.verbatimItems()) where left > 0 && isWanted(item.value) {
-                try output.add(item)
-                left -= 1
-                if left == 0 { break }
-            }
-            output.end()
+        try await connected(at: socket) { try await list(call, over: $0, limit: limit, table, where: isWanted, cells) }
+    }
+
+    func list<Item>(
+        _ call: Call<Page<Item>>, over client: ClusterClient, limit: Int? = nil, _ table: TextTable,
+        where isWanted: (Item) -> Bool, _ cells: @escaping (Item) -> [String]
+    ) async throws {
+        var output = ListingOutput(json: json, table: table, cells: cells)
+        var left = limit ?? .max
+        for try await item in client.items(of: call.verbatimItems()) where left > 0 && isWanted(item.value) {
+            try output.add(item)
+            left -= 1
+            if left == 0 { break }
         }
+        output.end()
     }
 }
 

@@ -6,6 +6,7 @@ import ShardMessages
 struct Requests: Sendable {
     var ending = Ending.none
     var reservations = PendingReservations()
+    var retries: RetrySchedule = RetrySchedule()
     var operatorUses = OperatorUses()
     var load: ClientLoad
     private var running: [RequestID: OperationID] = [:]

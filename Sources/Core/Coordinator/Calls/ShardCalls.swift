@@ -197,10 +197,6 @@ extension QueryCall {
         }
     }
 
-    package static func restrictions(in shard: ShardID) -> Self where Answer == [Restriction] {
-        Self(.statistics, of: .shard(shard)) { if case .statistics(let part) = $0 { part.restrictions } else { nil } }
-    }
-
     /// The last applied entry of each shard.
     package static func appliedIndexes() -> Self where Answer == [UInt64] {
         Self(ofAll: .appliedIndex) {

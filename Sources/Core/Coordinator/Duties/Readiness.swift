@@ -5,7 +5,7 @@ import Values
 
 /// Hints about the grantable work of each shard, and the long polls that wait for work.
 ///
-/// Hints only save commits. A wrong hint causes at most an empty ask or a client retry. They come from the last applied
+/// Hints only save questions. A wrong hint causes at most a preview or a client retry. They come from the last applied
 /// batch for shards led here, and from the leader's last announcement for others.
 struct Readiness: Sendable {
     /// Buckets by shard, of one service.
@@ -24,6 +24,8 @@ struct Readiness: Sendable {
     private var waiting: [ServiceName: Waiters] = [:]
     /// The number of long polls over all services.
     private var waiters = 0
+    /// Those of them that also end for work in another service, in the order in which they are told.
+    private var watchers: Deque<(operation: OperationID, service: ServiceName)> = []
 
     init(shards: Int) {
         self.shards = shards
@@ -73,6 +75,7 @@ struct Readiness: Sendable {
         for (service, more) in store(ready, of: shard) {
             waiting[service, default: Waiters()].round += 1
             wake(min(more, Limits.wakesAtOnce), for: service, in: &agenda)
+            wakeWatchers(min(more, Limits.wakesAtOnce), for: service, in: &agenda)
         }
     }
 
@@ -85,8 +88,35 @@ struct Readiness: Sendable {
         return true
     }
 
+    /// Lets a long poll that waits be woken for other services too.
+    ///
+    /// - Parameter isFirst: whether it is told before the others.
+    mutating func watchOthers(_ operation: OperationID, than service: ServiceName, isFirst: Bool) {
+        if isFirst { watchers.prepend((operation, service)) } else { watchers.append((operation, service)) }
+    }
+
+    /// Runs once in each ``Limits/announcementInterval``. The watchers that were told of some work may be unable to do it, so
+    /// a few more are told for as long as it lasts.
+    mutating func tellMoreWatchers(in agenda: inout Agenda) {
+        guard !watchers.isEmpty else { return }
+        for service in Set(last.joined().map(\.service)).sorted() {
+            wakeWatchers(Limits.retriesPerSecond, for: service, in: &agenda)
+        }
+    }
+
+    private mutating func wakeWatchers(_ count: Int, for service: ServiceName, in agenda: inout Agenda) {
+        for watcher in Array(watchers.lazy.filter { $0.service != service }.prefix(count)) {
+            if stopWaiting(watcher.operation, for: watcher.service) { agenda.send(.ready, to: watcher.operation) }
+        }
+    }
+
+    private mutating func stopWatching(_ operation: OperationID) {
+        if let position = watchers.firstIndex(where: { $0.operation == operation }) { watchers.remove(at: position) }
+    }
+
     /// Removes a long poll. Returns `false` if it had already been woken.
     mutating func stopWaiting(_ operation: OperationID, for service: ServiceName) -> Bool {
+        stopWatching(operation)
         guard let position = waiting[service]?.queue.firstIndex(where: { $0.operation == operation }) else {
             return false
         }
@@ -103,6 +133,7 @@ struct Readiness: Sendable {
         for _ in 0..<count {
             guard let first = waiting[service]?.queue.first, first.tried < round(of: service) else { return }
             waiting[service]?.queue.removeFirst()
+            stopWatching(first.operation)
             waiters -= 1
             agenda.send(.ready, to: first.operation)
         }
@@ -121,8 +152,8 @@ struct Readiness: Sendable {
     }
 }
 
-/// A shard's lane in which a request found no bucket, regardless of the hints.
-struct ExhaustedShard: Hashable, Sendable {
+/// A place where buckets of a service can wait.
+struct ShardLane: Hashable, Sendable {
     let shard: ShardID
     let lane: Lane
 }

@@ -30,6 +30,8 @@ extension NodeState {
         guard groups[shard].isEstablishedLeader else {
             return call(.query(shard, query), ticket: ticket)
         }
+        // The commit decides a grant, so its preview need not confirm the leadership. It is as new as the hints.
+        if case .mayGrant = query { return agenda.query(query, to: shard, ticket: ticket) }
         groups[shard].withReplica { $0.ask(.shard(query), ticket: ticket, in: &agenda) }
     }
 

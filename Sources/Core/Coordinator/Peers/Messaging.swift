@@ -91,6 +91,7 @@ extension NodeState {
         watchCatchUps()
         watchLoad()
         watchCommits()
+        readiness.tellMoreWatchers(in: &agenda)
         router.forgetUnconfirmedLeaders(except: identity.node)
         let needsReports = [watchIntegrity(), watchLogs()]
         if needsReports.contains(true) { agenda.start(UpkeepSurvey()) }

@@ -5,8 +5,8 @@ import Values
 
 /// The state of group 0: members, replicas, services, settings, operators, invites, join tokens and secrets.
 ///
-/// It is a pure value: the same entries give the same registry on every node. Its limits keep it small, so the whole
-/// image is written after each change.
+/// It is a pure value: the same entries give the same registry on every node. It changes rarely, so the whole
+/// image is written after each change. Only the uses of invites can come by the thousand: see ``RegistryReplica``.
 package struct Registry: Hashable, Sendable {
     /// A node of the cluster.
     package struct Member: Hashable, Sendable {

@@ -17,6 +17,8 @@ struct RegistryReplica: Sendable {
     /// The replica's own state. It is older than the registry that the node acts on only while a new member catches up
     /// with the image that it received when joining.
     private(set) var state = Registry()
+    /// How many more uses of invites need no new image. After a restart, the log replays them.
+    private var usesUntilImage: Int = 0
     private var awaitingFounding: [Ticket] = []
     private var awaitingVersion: [AwaitedVersion] = []
 
@@ -33,19 +35,21 @@ struct RegistryReplica: Sendable {
         -> Bool
     {
         let before = state
+        var needsImage: Bool = false
         for entry in entries {
             guard case .command(let bytes) = entry.payload else { continue }
             // Skipping an unreadable entry would make this registry diverge from the others.
             guard let command = try? RegistryEntry(encoded: bytes) else {
                 preconditionFailure("entry \(entry.index) of the registry is of a later version than this program")
             }
+            if case .useInvite = command.command, usesUntilImage > 0 { usesUntilImage -= 1 } else { needsImage = true }
             let outcome = rules.apply(command.command, at: command.stamp, to: &state)
             group.withReplica { $0.deliver(.registry(outcome), ofEntry: entry.index, in: &agenda) }
         }
         guard let last = entries.last?.index else { return false }
         group.withReplica { $0.noteApplied(through: last, in: &agenda) }
         guard state != before else { return false }
-        if state.version >= known { keepImage(through: last, in: &agenda) }
+        if needsImage, state.version >= known { keepImage(through: last, in: &agenda) }
         return true
     }
 
@@ -53,6 +57,7 @@ struct RegistryReplica: Sendable {
     private mutating func keepImage(through index: LogIndex, in agenda: inout Agenda) {
         let write = GroupWrite(group: .registry, registry: RegistryImage(applied: index, bytes: state.encoded()))
         agenda.persist(write, as: .image(index))
+        usesUntilImage = state.invites.reduce(0) { $0 + $1.clients.count } / Limits.imageClientsPerLoggedUse
     }
 
     /// Sends the registry's snapshot to a follower. It is small enough to fit in the message.

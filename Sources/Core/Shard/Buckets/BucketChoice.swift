@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Chooses the bucket for a grant. It forms or splits one if no ready bucket fits.
-struct BucketChoice: UsesBuckets, UsesObservations {
+struct BucketChoice: UsesQueues, UsesBuckets, UsesObservations {
     let stores: Stores
 
     private var forming: BucketForming { BucketForming(stores: stores) }
@@ -15,6 +15,19 @@ struct BucketChoice: UsesBuckets, UsesObservations {
         if let bucket = try chooseReady(order, from: queue, allowance, skipped) { return bucket }
         if let bucket = try chooseFormed(order, from: queue, allowance) { return bucket }
         return order.isProven ? nil : try chooseApart(order, from: queue, skipped)
+    }
+
+    /// Whether a bucket that `isFree` accepts is ready for this client, or one could be formed. It changes nothing.
+    func hasBucket(for order: GrantOrder, in queue: Int, where isFree: (TaskKey) throws -> Bool) throws -> Bool {
+        func isAllowed(_ entry: ReadyBuckets.Entry) throws -> Bool {
+            try !buckets.isBarred(order, from: entry) && isFree(entry.first)
+        }
+        if queues[queue].waiting > 0 { return true }
+        if try buckets.ready[queue]?.entries.contains(where: isAllowed) == true { return true }
+        let leaseSeconds: Int = context.settings(order.service).leaseSeconds
+        return try (buckets.isolated[queue]?.entries ?? []).contains {
+            try (order.isProven || !isReserved($0, leaseSeconds: leaseSeconds)) && isAllowed($0)
+        }
     }
 
     private func chooseFormed(_ order: GrantOrder, from queue: Int, _ allowance: Int) throws -> Bucket? {

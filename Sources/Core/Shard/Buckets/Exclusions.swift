@@ -71,10 +71,15 @@ final class Exclusions {
         set(client, list.filter { !$0.covers(key, 1) })
     }
 
-    /// Removes the client's exclusions in a queue that end with time. Returns whether it had any.
+    /// The client's exclusions in a queue that end with time.
+    func coolDowns(of client: ClientID, in queue: Int) -> [Exclusion] {
+        (byClient[client] ?? []).filter { $0.until != Self.forEver && $0.first.queue == queue }
+    }
+
+    /// Removes those. Returns whether the client had any.
     func endCoolDowns(of client: ClientID, in queue: Int) throws -> Bool {
         let list: [Exclusion] = byClient[client] ?? []
-        let ended: [Exclusion] = list.filter { $0.until != Self.forEver && $0.first.queue == queue }
+        let ended: [Exclusion] = coolDowns(of: client, in: queue)
         for exclusion in ended { try delete(client, exclusion.first, exclusion.count) }
         set(client, list.filter { $0.until == Self.forEver || $0.first.queue != queue })
         return !ended.isEmpty

@@ -131,9 +131,18 @@ final class ClientStore {
         return record
     }
 
-    func list(_ page: Page) throws -> Listing<ClientRecord> {
-        let found = try clients.list(after: page.cursor(UInt64.self), limit: page.limit)
-        return Listing(items: try found.map(record), next: found.count == page.limit ? found.last?.id.encoded() : nil)
+    /// A whole record takes several statements, so a filter first leaves out what it can tell without one.
+    func list(_ page: Page, _ filter: ClientFilter?) throws -> Listing<ClientRecord> {
+        let after: UInt64? = page.cursor(UInt64.self)
+        var found: [HomeClient] =
+            switch filter {
+            case nil: try clients.list(after: after, limit: page.limit)
+            case .sanctioned: try clients.listInactive(after: after, limit: page.limit)
+            case .compared: try reputations.comparedClients(after: after, limit: page.limit).compactMap(clients.find)
+            }
+        let next: [UInt8]? = found.count == page.limit ? found.last?.id.encoded() : nil
+        if filter == .sanctioned { found.removeAll { !ClientFilter.sanctioned.includes($0.record(at: context.now)) } }
+        return Listing(items: try found.map(record), next: next)
     }
 
     /// The work that a new leader resumes: undecided slots and unfinished unregistrations.

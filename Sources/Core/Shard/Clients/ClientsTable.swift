@@ -56,14 +56,25 @@ final class ClientsTable {
 
     /// Up to `limit` clients after `id`, in the order of the stored ids.
     func list(after id: UInt64?, limit: Int) throws -> [HomeClient] {
-        // Ids are stored and compared as signed numbers, so those from 2^63 come first.
-        let start: Int64 = id.map { Int64(bitPattern: $0) } ?? Int64.min
-        return try sql.all("SELECT id, state, record FROM clients WHERE id > ? ORDER BY id LIMIT ?", start, limit) {
-            row in
-            let id: ClientID = try row[0]
-            return try cache[id] ?? HomeClient(id: id, status: row[1], record: row[2])
-        }
+        try sql.all(
+            "SELECT id, state, record FROM clients WHERE id > ? ORDER BY id LIMIT ?", Self.storedID(id), limit,
+            read: client)
     }
+
+    /// The same without those whose status is `active`.
+    func listInactive(after id: UInt64?, limit: Int) throws -> [HomeClient] {
+        try sql.all(
+            "SELECT id, state, record FROM clients WHERE id > ? AND state != ? ORDER BY id LIMIT ?", Self.storedID(id),
+            HomeClient.Status.active, limit, read: client)
+    }
+
+    private func client(in row: StoredRow) throws -> HomeClient {
+        let id: ClientID = try row[0]
+        return try cache[id] ?? HomeClient(id: id, status: row[1], record: row[2])
+    }
+
+    /// Ids are stored and compared as signed numbers, so those from 2^63 come first. `nil` stands before them all.
+    static func storedID(_ id: UInt64?) -> Int64 { id.map { Int64(bitPattern: $0) } ?? Int64.min }
 
     /// The number of clients in each status.
     func counts() throws -> [HomeClient.Status: Int] {

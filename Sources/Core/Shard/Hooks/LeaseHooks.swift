@@ -28,12 +28,27 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
         return nil
     }
 
-    /// Trust adds known answers to the plain choice, and users whose results wait for confirmation.
-    private func chooseOrMix(for order: GrantOrder, from queue: Int) throws -> Bucket? {
-        if let service = context.service(order.service), trust.measuresClients(service) || held.hasUsers(for: order) {
-            return try BucketMixer(order: order, service: service, queue: queue, stores: stores).bucket()
+    /// Whether the order may get a bucket, end cool-downs, or have results accepted. It changes nothing.
+    func hasWork(for order: GrantOrder, in queue: Int) throws -> Bool {
+        let hasBucket: Bool =
+            try mixer(for: order, from: queue)?.hasWork() ?? choice.hasBucket(for: order, in: queue) { _ in true }
+        if hasBucket { return true }
+        if waivesCoolDowns(for: order), !buckets.exclusions.coolDowns(of: order.client, in: queue).isEmpty {
+            return true
         }
+        return try acceptance.wouldEndLoneWait(for: order)
+    }
+
+    private func chooseOrMix(for order: GrantOrder, from queue: Int) throws -> Bucket? {
+        if let mixer = mixer(for: order, from: queue) { return try mixer.bucket() }
         return try choice.choose(order, from: queue)
+    }
+
+    /// Trust adds known answers to the plain choice, and users whose results wait for confirmation.
+    private func mixer(for order: GrantOrder, from queue: Int) -> BucketMixer? {
+        guard let service = context.service(order.service), trust.measuresClients(service) || held.hasUsers(for: order)
+        else { return nil }
+        return BucketMixer(order: order, service: service, queue: queue, stores: stores)
     }
 
     /// Sets aside the users that can only be looked up by id. Returns whether others remain.

@@ -6,15 +6,18 @@ import Values
 struct CoolDownReader: UsesQueues, UsesBuckets, UsesTrust {
     let stores: Stores
 
-    /// The newest first. Vouched clients are left out, because their next request ends their cool-downs.
+    /// The newest first.
     func coolDowns() -> [Restriction] {
-        var found: [Restriction] = []
-        for (client, exclusions) in buckets.exclusions.byClient where !trust.statuses.isVouched(client) {
-            let active: [Exclusions.Exclusion] = exclusions.filter { $0.until > context.now.milliseconds }
-            let affected = Set(active.filter { $0.until != Exclusions.forEver }.map(\.first.queue))
-            found += affected.sorted().compactMap { coolDown(of: client, in: $0, active) }
-        }
+        let found: [Restriction] = buckets.exclusions.byClient.keys.flatMap(coolDowns)
         return Array(found.sorted { ($1.until, $0.client) < ($0.until, $1.client) }.prefix(Restriction.mostReported))
+    }
+
+    /// A vouched client has none, because its next request ends them.
+    func coolDowns(of client: ClientID) -> [Restriction] {
+        guard let exclusions = buckets.exclusions.byClient[client], !trust.statuses.isVouched(client) else { return [] }
+        let active: [Exclusions.Exclusion] = exclusions.filter { $0.until > context.now.milliseconds }
+        let affected = Set(active.filter { $0.until != Exclusions.forEver }.map(\.first.queue))
+        return affected.sorted().compactMap { coolDown(of: client, in: $0, active) }
     }
 
     /// The blocks of 64 tasks that a range touches. Exclusions are indexed by block, so a bucket is compared with only a few.

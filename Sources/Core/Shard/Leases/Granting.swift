@@ -26,6 +26,18 @@ struct Granting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals {
         return .granted(try leaseReader.record(lease, bucket: bucket))
     }
 
+    /// Says whether the order is worth its log entries (I24). It never misses a bucket that ``grant(_:)`` would find.
+    ///
+    /// It can see work where the grant finds none, but that grant then changes what it has seen. So a client that keeps
+    /// asking does not keep writing.
+    func preview(_ order: GrantOrder) throws -> GrantPreview {
+        guard mayGrant(order), let queue = queues.find(order.marking) else { return GrantPreview(hasWork: false) }
+        if try hooks.hasWork(for: order, in: queue) { return GrantPreview(hasWork: true) }
+        let coolDowns: [Restriction] = CoolDownReader(stores: stores).coolDowns(of: order.client)
+        return GrantPreview(
+            hasWork: false, coolDownEnd: coolDowns.filter { $0.service == order.service }.map(\.until).min())
+    }
+
     /// The conditions that do not depend on a bucket.
     private func mayGrant(_ order: GrantOrder) -> Bool {
         let isInTime: Bool = context.now <= order.notAfter

@@ -163,7 +163,7 @@ extension ShardMachine {
             return try home.rejection(to: registration, of: id).map { .refused($0) } ?? .authenticated
         case .mayUnregister(let id, let cause): return try home.mayUnregister(id, by: cause)
         case .client(let id): return try home.answer(about: id) { .client(try home.record(of: $0)) }
-        case .clients(let page): return .clients(try home.list(page))
+        case .clients(let page, let filter): return .clients(try home.list(page, filter))
         case .activity(let id, let from, let to, let page):
             return try home.answer(about: id) { _ in
                 .activity(try home.activity.list(id, from: from, to: to, page: page))
@@ -175,6 +175,7 @@ extension ShardMachine {
                 OpenWork(
                     undecided: work.undecided, ending: work.ending, outbox: channels.heads, jobs: hasJobs,
                     sources: try home.sources.records()))
+        case .mayGrant(let order): return .mayGrant(try parts.granting.preview(order))
         case .lease(let lease, let client, let secret): return try parts.leaseReader.lease(lease, client, secret)
         case .mayRenew(let lease, let client, let secret): return try parts.holding.mayRenew(lease, client, secret)
         case .mayReport(let lease, let client, let secret, let rows, let release):

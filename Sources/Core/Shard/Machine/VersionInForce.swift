@@ -28,6 +28,7 @@ struct VersionInForce {
         static var departuresByTies: Feature { Feature(since: StateVersion.departuresByTies) }
         static var sharedDeliveries: Feature { Feature(since: StateVersion.sharedDeliveries) }
         static var discoveryPasses: Feature { Feature(since: StateVersion.discoveryPasses) }
+        static var grantPreviews: Feature { Feature(since: StateVersion.grantPreviews) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [

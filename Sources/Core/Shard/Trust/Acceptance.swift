@@ -49,20 +49,54 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
 
     /// Accepts an idle volunteer's overdue results.
     func endLoneWait(for order: GrantOrder) throws {
-        guard context.version.includes(.roots), let service = context.service(order.service), service.state == .active,
-            let queue = queues.find(order.marking, role: .held)
-        else { return }
-        let crew: Crew = trust.statuses.crew(of: order.service, at: context.now)
-        guard crew.trusted.contains(order.client) else { return }
-        let due: Int64 = context.now.adding(seconds: -2 * service.settings.leaseSeconds).milliseconds
         var rows: Int = 0
-        for entry in (buckets.ready[queue]?.entries ?? []).prefix(while: { $0.epoch <= due }) {
-            let voters: [ClientID] = trust.confirmations.voters[entry.first]?.all.map(\.client) ?? []
-            guard rows < Limits.rowsPerEntry, voters.filter({ !crew.quarantined.contains($0) }) == [order.client],
-                var bucket = try buckets.table.bucket(at: entry.first)
-            else { continue }
+        for first in overdueBuckets(ofLoneVoterOf: order) where rows < Limits.rowsPerEntry {
+            guard var bucket = try buckets.table.bucket(at: first) else { continue }
             rows += try 1 + accept(in: &bucket, isOverdue: true)
         }
+    }
+
+    /// Whether ``endLoneWait(for:)`` has a result to accept. It changes nothing.
+    func wouldEndLoneWait(for order: GrantOrder) throws -> Bool {
+        try overdueBuckets(ofLoneVoterOf: order).contains { first in
+            guard let bucket = try buckets.table.bucket(at: first) else { return false }
+            let crew: Crew = trust.statuses.crew(of: order.service, at: context.now)
+            return try unconfirmedPositions(in: bucket).contains {
+                try acceptable(first.advanced(by: $0), crew, isOverdue: true) != nil
+            }
+        }
+    }
+
+    /// The held buckets that have waited for two lease durations with the results of this trusted client alone.
+    private func overdueBuckets(ofLoneVoterOf order: GrantOrder) -> [TaskKey] {
+        guard context.version.includes(.roots), let service = context.service(order.service), service.state == .active,
+            let queue = queues.find(order.marking, role: .held)
+        else { return [] }
+        let crew: Crew = trust.statuses.crew(of: order.service, at: context.now)
+        guard crew.trusted.contains(order.client) else { return [] }
+        let due: Int64 = context.now.adding(seconds: -2 * service.settings.leaseSeconds).milliseconds
+        return (buckets.ready[queue]?.entries ?? []).prefix { $0.epoch <= due }.map(\.first).filter { first in
+            let voters: [ClientID] = trust.confirmations.voters[first]?.all.map(\.client) ?? []
+            return voters.filter { !crew.quarantined.contains($0) } == [order.client]
+        }
+    }
+
+    private func unconfirmedPositions(in bucket: Bucket) -> [Int] {
+        bucket.outcomes.indices.filter {
+            bucket[$0].isWaiting && !bucket[$0].isMismatched || bucket[$0].failure == .noAgreement
+        }
+    }
+
+    /// What accepting the task's result would decide; `nil` if it may not be accepted.
+    private func acceptable(_ key: TaskKey, _ crew: Crew, isOverdue: Bool) throws
+        -> (uid: Int64, check: Check, report: Report, agreeing: [Observation])?
+    {
+        var checks: CheckReader = CheckReader(upTo: key, in: observations)
+        guard let uid = try tasks.table.task(key)?.uid, let user = try users.find(uid: uid),
+            try tasks.latest(of: user, service: tasks.service(of: key)) == key, let check = try checks.next(),
+            let (report, agreeing) = decision(in: check, of: user, crew, isOverdue: isOverdue)
+        else { return nil }
+        return (uid, check, report, agreeing)
     }
 
     /// Accepts those unconfirmed results of a bucket that may be accepted, and saves the bucket. Returns the number of
@@ -70,16 +104,11 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     private func accept(in bucket: inout Bucket, isOverdue: Bool) throws -> Int {
         let service: ServiceName = tasks.service(of: bucket.first)
         let crew: Crew = trust.statuses.crew(of: service, at: context.now)
-        let positions: [Int] = bucket.outcomes.indices.filter {
-            bucket[$0].isWaiting && !bucket[$0].isMismatched || bucket[$0].failure == .noAgreement
-        }
+        let positions: [Int] = unconfirmedPositions(in: bucket)
         var changes: [Report: [Int: ObservationRow]] = [:]
         for position in positions {
             let key: TaskKey = bucket.first.advanced(by: position)
-            var checks: CheckReader = CheckReader(upTo: key, in: observations)
-            guard let uid = try tasks.table.task(key)?.uid, let user = try users.find(uid: uid),
-                try tasks.latest(of: user, service: service) == key, let check = try checks.next(),
-                let (report, agreeing) = decision(in: check, of: user, crew, isOverdue: isOverdue),
+            guard let (uid, check, report, agreeing) = try acceptable(key, crew, isOverdue: isOverdue),
                 let row = agreeing.last?.row
             else { continue }
             let old: Verdict? = try observations.currentVerdict(upTo: key, service: service).verdict

@@ -53,6 +53,12 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
         return try builder.finish()
     }
 
+    /// Whether ``bucket()`` has anything to choose from. It changes nothing.
+    func hasWork() throws -> Bool {
+        try choice.hasBucket(for: order, in: queue) { try !isBlocked($0) }
+            || held.offers(for: order, in: service, limit: size).contains { try !isBlocked($0.bucket) }
+    }
+
     /// Whether lease sizes are varied, so that a client cannot recognise a spot check by its small lease. This is not
     /// done if the service has few users.
     private var variesSizes: Bool {

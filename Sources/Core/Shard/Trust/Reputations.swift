@@ -150,6 +150,9 @@ final class Reputations {
 
     func isVouched(_ client: ClientID) throws -> Bool { try find(client)?.roots.status.vouchedAt != nil }
 
+    /// Whether the shards know the client as vouched for, and not as quarantined. It reads no table.
+    func isRoot(_ client: ClientID) -> Bool { statuses.isVouched(client) }
+
     /// Returns whether anything has changed.
     func vouch(_ vouching: Vouching, for client: ClientID) throws -> Bool {
         let roots: Roots = try find(client)?.roots ?? Roots()
@@ -271,6 +274,19 @@ final class Reputations {
     }
 
     func clients() throws -> [ClientID] { try sql.all("SELECT client FROM reputations ORDER BY 1") { try $0[0] } }
+
+    /// Up to `limit` clients that have partners, in the order of the clients' table. O(clients).
+    func comparedClients(after id: UInt64?, limit: Int) throws -> [ClientID] {
+        var found: [ClientID] = []
+        let full: [ClientID]? = try sql.scan(
+            "SELECT client, record FROM reputations WHERE client > ? ORDER BY client", ClientsTable.storedID(id)
+        ) { row in
+            let reputation: Reputation = try row.record(1)
+            if !reputation.reliability.partners.isEmpty { found.append(try row[0]) }
+            return found.count < limit ? nil : found
+        }
+        return full ?? found
+    }
 
     /// Replaces a shard's copy of the client's status, which may differ after a restore or a recovery.
     func repeatStatus(of client: ClientID, to shard: ShardID) throws {

@@ -87,6 +87,8 @@ package struct ReserveAnswer: Hashable, Sendable, PackedRecord {
     package var users = 0
     /// For a known idempotency key: the slots that it opened, in order, including closed ones. `slots` is then empty.
     package var replay: [ReplayedSlot]?
+    /// Never set before state version 14, because older programs cannot read it.
+    package var isVouched: Bool = false
 
     package init(
         cap: Int, outstanding: Int, slots: [SlotAsk], retryAfterSeconds: Int? = nil, replay: [ReplayedSlot]? = nil
@@ -106,6 +108,7 @@ package struct ReserveAnswer: Hashable, Sendable, PackedRecord {
         (answer.isProven, answer.isByID) = try coder.flags { ($0.isProven, $0.isByID) }
         answer.users = try coder.next(\.users)
         answer.replay = try coder.next(\.replay)
+        answer.isVouched = try coder.trailing { $0.isVouched ? true : nil } ?? false
         return answer
     }
 }

@@ -61,6 +61,23 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
     }
 }
 
+/// What a shard would make of a ``GrantOrder``. It says nothing about any bucket.
+package struct GrantPreview: Hashable, Sendable, NumberedRecord {
+    /// If `false`, the order would be refused and change nothing else.
+    package var hasWork: Bool
+    /// If a cool-down keeps the client from all users that wait: when it can get the first of them.
+    package var coolDownEnd: Timestamp?
+
+    package init(hasWork: Bool, coolDownEnd: Timestamp? = nil) {
+        self.hasWork = hasWork
+        self.coolDownEnd = coolDownEnd
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try Self(hasWork: coder.field(1, \.hasWork), coolDownEnd: coder.field(2, \.coolDownEnd))
+    }
+}
+
 /// A lease and the deadline that the leader saw: a renewal in between makes the command a no-op for it.
 package struct LeaseDeadline: Hashable, Sendable, NumberedRecord {
     package var lease: LeaseID

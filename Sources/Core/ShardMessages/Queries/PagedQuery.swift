@@ -42,9 +42,12 @@ package enum ListingKind: UInt8, Sendable {
 }
 
 extension PagedQuery<ClientRecord> {
-    package static var clients: Self {
+    package static var clients: Self { clients(nil) }
+
+    /// A page may also have clients that the filter does not include.
+    package static func clients(_ filter: ClientFilter?) -> Self {
         Self(
-            .clients, in: .allShards, cursor: UInt64.self, query: { .clients($0) },
+            .clients, in: .allShards, cursor: UInt64.self, query: { .clients($0, filter) },
             part: { if case .clients(let part) = $0 { part } else { nil } })
     }
 }

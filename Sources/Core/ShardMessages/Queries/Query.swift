@@ -16,7 +16,8 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     /// The generation that an unregistration would end, or a refusal. A client may repeat the call while it is ending.
     case mayUnregister(ClientID, by: EndingCause)
     case client(ClientID)
-    case clients(Page)
+    /// A shard of an older program ignores the filter, so the caller applies it too.
+    case clients(Page, ClientFilter? = nil)
     case activity(ClientID, from: Timestamp?, to: Timestamp?, Page)
     /// The client's open slots.
     case slots(ClientID)
@@ -24,6 +25,8 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     case openWork
 
     // Users and their tasks
+    /// Previews a grant. The order's lease and slot are ignored.
+    case mayGrant(GrantOrder)
     /// A live lease as its holder sees it, checked against client and secret.
     case lease(LeaseID, ClientID, SecretHash)
     /// Whether a renewal would move the deadline.
@@ -65,7 +68,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case mayRegister = 8, mayUnregister = 9, lease = 20, leaseAsGranted = 21, leases = 22, users = 23
         case user = 24, events = 25, counts = 26, export = 27, mayRenew = 28, mayReport = 29, outbox = 40
         case statistics = 41, digest = 42, relations = 60, audit = 80, dataset = 90, job = 100, account = 110
-        case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142
+        case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142, mayGrant = 143
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -83,10 +86,15 @@ package indirect enum Query: Hashable, Sendable, Numbered {
                 $0.put(cause)
             }
         case .client(let client): writer.value(Tag.client, client)
-        case .clients(let page): writer.value(Tag.clients, page)
+        case .clients(let page, let filter):
+            writer.message(Tag.clients) {
+                $0.put(page)
+                $0.field(3, filter)
+            }
         case .activity(let client, let from, let to, let page): writer.message(Tag.activity, client, from, to, page)
         case .slots(let client): writer.value(Tag.slots, client)
         case .openWork: writer.message(Tag.openWork)
+        case .mayGrant(let order): writer.value(Tag.mayGrant, order)
         case .lease(let lease, let client, let secret): writer.message(Tag.lease, lease, client, secret)
         case .mayRenew(let lease, let client, let secret): writer.message(Tag.mayRenew, lease, client, secret)
         case .mayReport(let lease, let client, let secret, let rows, let release):
@@ -130,11 +138,12 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .mayRegister: self = try .mayRegister(payload.field(1), payload.value())
         case .mayUnregister: self = try .mayUnregister(payload.field(1), by: payload.value())
         case .client: self = try .client(payload.value())
-        case .clients: self = try .clients(payload.value())
+        case .clients: self = try .clients(payload.value(), payload.field(3))
         case .activity:
             self = try .activity(payload.field(1), from: payload.field(2), to: payload.field(3), payload.field(4))
         case .slots: self = try .slots(payload.value())
         case .openWork: self = .openWork
+        case .mayGrant: self = try .mayGrant(payload.value())
         case .lease: self = try .lease(payload.field(1), payload.field(2), payload.field(3))
         case .mayRenew: self = try .mayRenew(payload.field(1), payload.field(2), payload.field(3))
         case .mayReport:
@@ -178,6 +187,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
     case activity(Listing<EventRecord>)
     case slots([SlotAsk])
     case openWork(OpenWork)
+    case mayGrant(GrantPreview)
     case lease(LeaseRecord)
     case leases([LeaseRecord])
     case mayReport(ReportPreview)
@@ -208,7 +218,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case openWork = 8, registration = 9, lease = 20, leases = 21, users = 22, user = 23, events = 24
         case counts = 25, export = 26, mayReport = 27, outbox = 40, statistics = 41, digest = 42, relations = 60
         case audit = 80, dataset = 90, job = 100, account = 110
-        case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142
+        case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142, mayGrant = 143
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -222,6 +232,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .activity(let listing): writer.value(Tag.activity, listing)
         case .slots(let slots): writer.value(Tag.slots, slots)
         case .openWork(let work): writer.value(Tag.openWork, work)
+        case .mayGrant(let preview): writer.value(Tag.mayGrant, preview)
         case .lease(let lease): writer.value(Tag.lease, lease)
         case .leases(let leases): writer.value(Tag.leases, leases)
         case .mayReport(let preview): writer.value(Tag.mayReport, preview)
@@ -262,6 +273,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .activity: self = try .activity(payload.value())
         case .slots: self = try .slots(payload.value())
         case .openWork: self = try .openWork(payload.value())
+        case .mayGrant: self = try .mayGrant(payload.value())
         case .lease: self = try .lease(payload.value())
         case .leases: self = try .leases(payload.value())
         case .mayReport: self = try .mayReport(payload.value())
@@ -298,6 +310,7 @@ extension Query {
         case .past(let query): query.needs
         case .appliedIndex: Needs(version: StateVersion.reach)
         case .batchNames, .standings, .usedUpBudgets: Needs(version: StateVersion.discoveryPasses)
+        case .mayGrant: Needs(version: StateVersion.grantPreviews)
         case .job: Needs(version: StateVersion.longHistories)
         case .account: Needs(version: StateVersion.accounts)
         case .audit(.origin(let name, let service, _)) where name.isID: .users([name], service: service)

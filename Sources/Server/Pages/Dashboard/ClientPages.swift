@@ -52,9 +52,9 @@ struct ClientPages {
 
     /// If there are too many clients, the quarantined and the throttled are still among those that are read.
     private func roster() async throws -> (roster: ClientRoster, isComplete: Bool) {
-        let first = try await visit.all(of: .clients, pages: Self.mostClientPages)
+        let first = try await visit.source.clients(pages: Self.mostClientPages)
         guard let cursor = first.nextCursor else { return (ClientRoster(first.items, at: visit.now.date), true) }
-        let rest = try await visit.items(of: .clients(inStates: ["quarantined", "throttled"]).asking("cursor", cursor))
+        let rest = try await visit.items(of: .sanctionedClients.asking("cursor", cursor))
         return (ClientRoster(first.items + rest, at: visit.now.date), false)
     }
 

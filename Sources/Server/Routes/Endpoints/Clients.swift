@@ -21,8 +21,7 @@ extension Endpoints {
             },
             Route(ListClients.self) { operation, call in
                 let states = operation.state?.split(separator: ",").compactMap { ClientState(rawValue: String($0)) }
-                let page =
-                    if let states { try await clients(in: states, call) } else { try await call.list(.clients) }
+                let page = try await clients(in: states, onlySanctioned: operation.sanctioned, call)
                 return Page(page) { Client($0, isOwn: false) }
             },
             Route(ListClientActivity.self) { operation, call in
@@ -52,13 +51,22 @@ extension Endpoints {
     /// The most reads for one page of a filtered listing. After them, the page is returned although it is not full.
     private static let readsPerPage: Int = 20
 
-    /// The shards cannot filter by state, so this reads large pages and keeps the clients that match.
-    private func clients(in states: [ClientState], _ call: Call) async throws -> Listing<ClientRecord> {
+    /// The shards cannot filter by every state, so this reads large pages and keeps the clients that match.
+    private func clients(in states: [ClientState]?, onlySanctioned: Bool, _ call: Call) async throws
+        -> Listing<ClientRecord>
+    {
+        guard states != nil || onlySanctioned else { return try await call.list(.clients) }
+        let areSanctions: Bool = states?.allSatisfy { $0 == .throttled || $0 == .quarantined } ?? false
+        let filter: ClientFilter? = onlySanctioned || areSanctions ? .sanctioned : nil
+        func isWanted(_ client: ClientRecord) -> Bool {
+            states?.contains(client.state) != false && filter?.includes(client) != false
+        }
+
         var found: [ClientRecord] = []
         var next = PageRequest(cursor: call.page.cursor, limit: CommonLimits.pageItems)
         for _ in 0..<Self.readsPerPage {
-            let part = try await call.run(ListingCall(.clients, next))
-            let matches = part.items.indices.filter { states.contains(part.items[$0].state) }
+            let part = try await call.run(ListingCall(.clients(filter), next))
+            let matches = part.items.indices.filter { isWanted(part.items[$0]) }
             let room = call.page.limit - found.count
             guard matches.count <= room else {
                 // Only a read that ends before the first client without room gives the cursor for the next page.
@@ -137,7 +145,7 @@ extension ShardMessages.Capability {
 
 extension Client {
     /// A client's own record omits whatever would tell it when it was checked.
-    fileprivate init(_ record: ClientRecord, isOwn: Bool) {
+    init(_ record: ClientRecord, isOwn: Bool) {
         self.init()
         id = record.id.description
         screenName = record.screenName

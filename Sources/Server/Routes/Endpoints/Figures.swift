@@ -155,7 +155,7 @@ extension Endpoints {
             ("head", HTTPLimits.headBytes, "bytes", "the request line and all headers together"),
             (
                 "connections", HTTPLimits().connections, "connections",
-                "an idle one takes 42 KiB of memory with TLS, so all take 168 MiB"
+                "a waiting client takes 58 KiB of memory with TLS, so all take 232 MiB"
             ),
             (
                 "connectionsPerSource", HTTPLimits().connectionsPerSource, "connections",

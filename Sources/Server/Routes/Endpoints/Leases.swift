@@ -72,9 +72,8 @@ extension Endpoints {
             source: call.peer.source)
         order.leaseSeconds = request.leaseSeconds
         order.maxUsers = request.maxUsers
+        order.watchesOthers = request.watchOthers == true
         let grant: LeaseAnswer = try await order.waitSeconds > 0 ? longPoll(call, order) : call.run(order)
-        let coolDownEnd: Timestamp? =
-            grant.refusingShards.isEmpty ? nil : await endOfCoolDown(after: grant, in: order.service, call)
         let users = grant.leases.reduce(0) { $0 + $1.users.count }
         let answer = Answer.json(capacity: 512 + 64 * users) {
             $0.field("requested", grant.requested)
@@ -83,7 +82,7 @@ extension Endpoints {
             $0.field("outstanding", grant.outstanding)
             $0.write("leases", grant.leases, now: environment.now(), registry: environment.registry())
             $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
-            if let coolDownEnd { $0.field("coolDownUntil", time: coolDownEnd) }
+            if let end = grant.coolDownEnd { $0.field("coolDownUntil", time: end) }
             if grant.leases.isEmpty { $0.field("reason", reason(forEmpty: grant, of: order.service).rawValue) }
             if !grant.servicesWithWork.isEmpty {
                 $0.key(named: "servicesWithWork")
@@ -102,20 +101,6 @@ extension Endpoints {
         case .network: .network
         case nil: .noWork
         }
-    }
-
-    /// When an idle caller can get the users that it has given back. This only explains an empty answer, so a shard that
-    /// cannot be read does not fail the request.
-    private func endOfCoolDown(after grant: LeaseAnswer, in service: ServiceName, _ call: Call) async -> Timestamp? {
-        guard let registry = environment.registry(), registry.stateVersion >= StateVersion.reach,
-            grant.outstanding == 0, case .client(let client, _) = call.caller,
-            let restrictions = try? await call.made(by: .node).run(
-                all: grant.refusingShards.map { QueryCall.restrictions(in: $0) })
-        else { return nil }
-        let now: Timestamp = environment.now()
-        return restrictions.joined().filter { $0.client == client && $0.service == service && $0.until > now }.map(
-            \.until
-        ).min()
     }
 
     /// Waits for work. An interrupted poll has no effect, so the client can retry on another node at once.

@@ -116,6 +116,18 @@ private struct LocalAPI: PageSource {
             knowsGrantRate: report.grantsPerSecond != nil)
     }
 
+    func clients(pages: Int) async throws -> API.Page<Client> {
+        var all: Listing<ClientRecord> = Listing(items: [], next: nil)
+        for _ in 0..<pages {
+            let request = PageRequest(cursor: all.next, limit: CommonLimits.pageItems)
+            let part: Listing<ClientRecord> = try await asProblem { try await call.run(ListingCall(.clients, request)) }
+            all.items += part.items
+            all.next = part.next
+            if part.next == nil { break }
+        }
+        return API.Page(all) { Client($0, isOwn: false) }
+    }
+
     func observations(of user: String, in service: String) async throws -> [Detailed<ClientObservation>] {
         guard let name = ScreenName(user), let service = ServiceName(service) else { throw HTTPProblem.notFound() }
         return try await asProblem {

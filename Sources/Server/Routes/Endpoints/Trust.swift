@@ -20,13 +20,13 @@ extension Endpoints {
         ]
     }
 
-    /// Reads the clients, as many as the public figures do, and finds the groups among them.
+    /// Reads the compared clients, as many as the public figures do, and finds the groups among them.
     private func agreementGroups(for call: Call) async throws -> [AgreementGroup] {
         var compared: [ClientRecord] = []
         var page = PageRequest(limit: PublicFigures.clientsPerPage)
         for _ in 0..<PublicFigures.maximumClientPages {
-            let listing = try await call.run(ListingCall(.clients, page))
-            compared += listing.items.filter { $0.reliability != nil }
+            let listing = try await call.run(ListingCall(.clients(.compared), page))
+            compared += listing.items.filter(ClientFilter.compared.includes)
             page.cursor = listing.next
             if page.cursor == nil { break }
         }

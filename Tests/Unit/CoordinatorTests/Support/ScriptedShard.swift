@@ -101,6 +101,7 @@ final class Script: SimulatedShardStore {
         case .lease(let id, _, _): .lease(lease(id, deadline: time))
         case .openWork: .openWork(OpenWork(undecided: [], ending: [], outbox: [], jobs: false))
         case .mayLease: .mayLease(mayLease(users: 1800))
+        case .mayGrant: .mayGrant(GrantPreview(hasWork: true))
         case .slots: .slots([])
         case .clients: .clients(Listing(items: [], next: nil))
         case .counts: .counts(ShardCounts())

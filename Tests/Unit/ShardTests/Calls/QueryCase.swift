@@ -5,7 +5,7 @@ enum QueryCase: CallCase {
     case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork
     case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
     case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex, batchNames, standings,
-        usedUpBudgets
+        usedUpBudgets, mayGrant
 
     init(_ value: Query) {
         switch value {
@@ -18,6 +18,7 @@ enum QueryCase: CallCase {
         case .activity: self = .activity
         case .slots: self = .slots
         case .openWork: self = .openWork
+        case .mayGrant: self = .mayGrant
         case .lease: self = .lease
         case .mayRenew: self = .mayRenew
         case .mayReport: self = .mayReport
@@ -52,7 +53,7 @@ enum QueryCase: CallCase {
         case .mayRegister: Sample.registrations.map { .mayRegister(client, $0) }
         case .mayUnregister: Sample.causes.map { .mayUnregister(client, by: $0) }
         case .client: Sample.clients.map { .client($0) }
-        case .clients: pages.map { .clients($0) }
+        case .clients: pages.map { .clients($0) } + [.clients(pages[0], .sanctioned), .clients(pages[1], .compared)]
         case .activity:
             [
                 .activity(client, from: nil, to: nil, pages[0]),
@@ -61,6 +62,8 @@ enum QueryCase: CallCase {
             ]
         case .slots: Sample.clients.map { .slots($0) }
         case .openWork: [.openWork]
+        case .mayGrant:
+            CommandCase.grant.samples.compactMap { if case .grant(let order) = $0 { .mayGrant(order) } else { nil } }
         case .lease: [.lease(lease, client, hash)]
         case .mayRenew: [.mayRenew(lease, client, hash)]
         case .mayReport:
@@ -102,7 +105,7 @@ enum QueryResultCase: CallCase {
     case refused, authenticated, mayLease, registration, client, clients, activity, slots, openWork
     case lease, leases, mayReport, users, user, events, counts, export, relations
     case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex, batchNames, standings,
-        usedUpBudgets
+        usedUpBudgets, mayGrant
 
     init(_ value: QueryResult) {
         switch value {
@@ -115,6 +118,7 @@ enum QueryResultCase: CallCase {
         case .activity: self = .activity
         case .slots: self = .slots
         case .openWork: self = .openWork
+        case .mayGrant: self = .mayGrant
         case .lease: self = .lease
         case .leases: self = .leases
         case .mayReport: self = .mayReport
@@ -151,6 +155,11 @@ enum QueryResultCase: CallCase {
         case .slots: [.slots([]), .slots(Sample.asks)]
         case .openWork:
             [.openWork(OpenWork(undecided: [], ending: [], outbox: [], jobs: false)), .openWork(Sample.openWork)]
+        case .mayGrant:
+            [
+                .mayGrant(GrantPreview(hasWork: true)),
+                .mayGrant(GrantPreview(hasWork: false, coolDownEnd: Sample.moment)),
+            ]
         case .lease: Sample.leases.map { .lease($0) }
         case .leases: [.leases([]), .leases(Sample.leases)]
         case .mayReport: ReceiptStateCase.allSamples.flatMap(Self.previews).map { .mayReport($0) }

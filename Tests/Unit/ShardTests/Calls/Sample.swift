@@ -75,7 +75,11 @@ enum Sample {
         more.isProven = true
         more.users = tally
         let replay = asks.map { ReplayedSlot(ask: $0, granted: $0.lane == .urgent, undecided: $0.lane == .normal) }
-        return [more, ReserveAnswer(cap: 0, outstanding: 3, slots: [], retryAfterSeconds: nil, replay: replay)]
+        var vouched = ReserveAnswer(cap: 1, outstanding: 0, slots: [])
+        vouched.isVouched = true
+        return [
+            more, ReserveAnswer(cap: 0, outstanding: 3, slots: [], retryAfterSeconds: nil, replay: replay), vouched,
+        ]
     }()
 
     static let leases = moments.map {

@@ -1,6 +1,7 @@
 import HashRing
 import Shard
 import ShardMessages
+import Testing
 import Values
 
 func name(_ text: String) -> ScreenName {
@@ -99,7 +100,7 @@ extension Shards {
         while true {
             var order = order(ask, of: volunteer, service: service, home: home, isProven: isProven)
             order.isByID = isByID
-            if case .granted(let lease) = try apply(.grant(order), to: ask.lease.shard) {
+            if case .granted(let lease) = try grantAfterPreview(order) {
                 try apply(
                     .granted(slot: ask.slot, lease: ask.lease, users: lease.users.count, deadline: lease.deadline),
                     to: home)
@@ -113,6 +114,25 @@ extension Shards {
             }
             ask = again
         }
+    }
+
+    func preview(_ order: GrantOrder) throws -> GrantPreview {
+        let result = try query(.mayGrant(order), of: order.lease.shard)
+        let preview: GrantPreview? = if case .mayGrant(let preview) = result { preview } else { nil }
+        return try #require(preview)
+    }
+
+    /// Holds the preview to I24 in every test that leases: it misses nothing, and does not keep promising in vain.
+    private func grantAfterPreview(_ order: GrantOrder) throws -> Outcome {
+        let shard = order.lease.shard
+        let hadWork = try preview(order).hasWork
+        let outcome = try apply(.grant(order), to: shard)
+        if outcome == .nothingToGrant {
+            #expect(try !preview(order).hasWork, "the preview promises work after a refusal")
+        } else {
+            #expect(hadWork, "the preview has missed a bucket")
+        }
+        return outcome
     }
 
     func order(

@@ -54,6 +54,12 @@ struct ReliabilityTests {
         try campaign.finish(honest, liars: liars)
         #expect(try campaign.isAllTrue())
         let records = try (honest + liars).compactMap(campaign.record)
+        _ = try campaign.volunteers(20...29)
+        let listed = try campaign.shards.ids.flatMap { shard -> [ClientRecord] in
+            let result = try campaign.shards.query(.clients(Page(limit: 100), .compared), of: shard)
+            return if case .clients(let part) = result { part.items } else { [] }
+        }
+        #expect(Set(listed) == Set(records), "those who have only registered are not read")
         let groups = AgreementGroup.all(among: records)
         #expect(groups.map(\.clients) == [liars.map(\.id)] && groups.first?.quarantined == 2)
         #expect(groups.first?.invites.map { "\($0.invite) \($0.clients)" } == ["0001ab03 2"])

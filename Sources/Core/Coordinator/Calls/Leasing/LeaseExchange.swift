@@ -2,8 +2,9 @@ import HashRing
 import ShardMessages
 import Values
 
-/// Executes a ``LeaseOrder``: queue, count, reserve, fill, answer (see the Protocols page).
+/// Executes a ``LeaseOrder``: queue, preview, count, reserve, fill, answer (see the Protocols page).
 ///
+/// Nothing is logged until a shard's preview shows work for the client (I24).
 /// The home shard commits the reservation first. Then the slots are filled in parallel, each at the shard that it
 /// names. The client is answered as soon as the grants are committed; the home shard records them shortly afterwards.
 /// One pass through these steps is an *attempt*.
@@ -20,6 +21,8 @@ struct LeaseExchange: Operation {
         case paced
         /// The home shard's check, which commits nothing. With `thenReserves`, the attempt goes on if the check passes.
         case checking(thenReserves: Bool)
+        /// So many previews. The attempt then wants room for `users`. Without `knowsClient`, they assume the fewest rights.
+        case previewing(pending: Int, users: Int, knowsClient: Bool)
         /// Room for so many users in the network's budget.
         case counting(wanted: Int)
         /// The home shard's commit of the reservation.
@@ -34,6 +37,9 @@ struct LeaseExchange: Operation {
 
     enum Step {
         case turn, checked, counted, reserved, drained, due
+        case previewed(ShardLane)
+        /// The slot at this position has got its preview.
+        case slotPreviewed(Int, ShardLane)
         /// A command for the slot at this position has an outcome.
         case slot(Int)
         /// The shard has said whether it granted the slot's lease to an earlier request.
@@ -85,7 +91,7 @@ struct LeaseExchange: Operation {
 
     var delivery: DeliveryOutcome {
         switch phase {
-        case .queued, .paced, .checking, .counting, .draining, .waiting: .notApplied
+        case .queued, .paced, .checking, .previewing, .counting, .draining, .waiting: .notApplied
         case .reserving, .filling: .unknown
         }
     }
@@ -95,11 +101,14 @@ struct LeaseExchange: Operation {
         switch step {
         case .turn: handleTurn(reply, in: &node)
         case .checked: handleCheck(reply, in: &node)
+        case .previewed(let place): handlePreview(GrantPreview(reply), of: place, in: &node)
         case .counted: handleRoom(reply, in: &node)
         case .reserved: handleReserve(reply, in: &node)
         case .drained: attempt(in: &node)
         case .due: becameDue(in: &node)
         case .slot(let position): handleOutcome(reply, ofSlot: position, in: &node)
+        case .slotPreviewed(let position, let place):
+            handlePreview(GrantPreview(reply), of: place, forSlot: position, in: &node)
         case .recalled(let position): advanceSlot(position, by: SlotFilling.Event(recallReply: reply), in: &node)
         }
     }
@@ -121,7 +130,7 @@ struct LeaseExchange: Operation {
     private var isIdle: Bool {
         switch phase {
         case .queued, .waiting: true
-        case .paced, .checking, .counting, .reserving, .draining, .filling: false
+        case .paced, .checking, .previewing, .counting, .reserving, .draining, .filling: false
         }
     }
 
@@ -140,11 +149,11 @@ struct LeaseExchange: Operation {
             filledAttempts = 0
             hasAwaitedEvents = false
             attempt(in: &node)
-        case .paced, .checking, .counting, .reserving, .draining, .filling: break
+        case .paced, .checking, .previewing, .counting, .reserving, .draining, .filling: break
         }
     }
 
-    /// Starts one attempt: a reservation if the hints show work, otherwise only a read-only check.
+    /// Starts one attempt: previews if the hints show work, otherwise only a read-only check.
     private mutating func attempt(in node: inout NodeContext) {
         search.beginAttempt(in: &node.leasing)
         poll.beginAttempt(inRound: node.leasing.workRound(of: order.service))
@@ -156,13 +165,13 @@ struct LeaseExchange: Operation {
         }
 
         // No check is needed if the home shard has just opened slots for this client, or its credentials are cached.
-        let isKnown = homeAnswer?.slots.isEmpty == false || node.leasing.isAdmitted(reservation, at: home)
+        let hasOpenedSlots: Bool = homeAnswer?.slots.isEmpty == false
+        let isKnown = hasOpenedSlots || node.leasing.isAdmitted(reservation, at: home)
         if search.isEmpty || turn == .refused {
             check(thenReserves: false, in: &node)
-        } else if isKnown, budget.room > 0 {
-            reserve(in: &node)
-        } else if isKnown, order.count == 1 {
-            count(node.registry.service(order.service)?.settings.bucketSize ?? 1, in: &node)
+        } else if isKnown, budget.room > 0 || order.count == 1 {
+            let bucketSize: Int = node.registry.service(order.service)?.settings.bucketSize ?? 1
+            preview(wanting: bucketSize, knowsClient: hasOpenedSlots, in: &node)
         } else {
             // Network usage is logged, so an unknown caller is authenticated first. A request for several leases asks
             // the home shard for its maximum size, so that it reserves no more of the budget than needed.
@@ -184,7 +193,7 @@ struct LeaseExchange: Operation {
         turn = .notAsked
     }
 
-    // MARK: Count
+    // MARK: Preview
 
     private mutating func check(thenReserves: Bool, in node: inout NodeContext) {
         phase = .checking(thenReserves: thenReserves)
@@ -205,8 +214,41 @@ struct LeaseExchange: Operation {
         let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
         guard isCounted || thenReserves && answer.users > 0 else { return concludeEmpty(in: &node) }
         node.leasing.noteAdmitted(reservation, at: home)
-        if isCounted || budget.room > 0 { reserve(in: &node) } else { count(answer.users, in: &node) }
+        if isCounted { reserve(in: &node) } else { preview(wanting: answer.users, knowsClient: true, in: &node) }
     }
+
+    /// Previews the shards in their order, until each lane has one with work or none is left. Then the attempt goes on.
+    private mutating func preview(wanting users: Int, knowsClient: Bool, in node: inout NodeContext) {
+        if search.isEmpty { return concludeEmpty(in: &node) }
+        if search.isPreviewed { return budget.room > 0 ? reserve(in: &node) : count(users, in: &node) }
+        let places: [ShardLane] = search.takeNextPreviews()
+        phase = .previewing(pending: places.count, users: users, knowsClient: knowsClient)
+        for place in places { preview(place, then(.previewed(place)), in: &node) }
+    }
+
+    private func preview(_ place: ShardLane, _ next: Continuation, in node: inout NodeContext) {
+        let ask = SlotAsk(
+            slot: SlotID(rawValue: 0), lease: LeaseID(shard: place.shard, secret: 0), lane: place.lane,
+            allowance: node.registry.service(order.service)?.settings.bucketSize ?? 1)
+        node.leasing.preview(grantOrder(for: ask, in: node), next)
+    }
+
+    private mutating func handlePreview(_ answer: GrantPreview, of place: ShardLane, in node: inout NodeContext) {
+        guard case .previewing(let pending, let users, let knowsClient) = phase else { return }
+        if answer.hasWork || knowsClient { search.note(answer, of: place) }
+        phase = .previewing(pending: pending - 1, users: users, knowsClient: knowsClient)
+        guard pending == 1 else { return }
+        if isEnding || isAbandoned {
+            concludeEmpty(in: &node)
+        } else if knowsClient || search.isPreviewed {
+            preview(wanting: users, knowsClient: knowsClient, in: &node)
+        } else {
+            // There may be work for a client that is proven, or asks by id. Only its home shard knows that.
+            check(thenReserves: true, in: &node)
+        }
+    }
+
+    // MARK: Count
 
     /// Reserves `users` in the network's budget.
     private mutating func count(_ users: Int, in node: inout NodeContext) {
@@ -284,10 +326,22 @@ struct LeaseExchange: Operation {
 
     private mutating func handleOutcome(_ reply: Reply, ofSlot position: Int, in node: inout NodeContext) {
         guard case .filling(let slots) = phase else { return }
-        let event = SlotFilling.Event(commandReply: reply) {
-            isEnding ? [] : search.remaining(in: slots[position].ask.lane, by: node.leasing)
-        }
+        let event = SlotFilling.Event(commandReply: reply) { alternatives(in: slots[position].ask.lane, in: node) }
+        if case .refused = event { search.noteRefusal(of: slots[position].ask) }
         advanceSlot(position, by: event, in: &node)
+    }
+
+    private mutating func handlePreview(
+        _ answer: GrantPreview, of place: ShardLane, forSlot position: Int, in node: inout NodeContext
+    ) {
+        search.note(answer, of: place)
+        let event: SlotFilling.Event =
+            answer.hasWork ? .foundWork : .refused(alternatives: alternatives(in: place.lane, in: node))
+        advanceSlot(position, by: event, in: &node)
+    }
+
+    private func alternatives(in lane: Lane, in node: NodeContext) -> [ShardID] {
+        isEnding ? [] : search.remaining(in: lane, by: node.leasing)
     }
 
     private mutating func advanceSlot(_ position: Int, by event: SlotFilling.Event, in node: inout NodeContext) {
@@ -306,12 +360,12 @@ struct LeaseExchange: Operation {
         case .grant: node.propose(.grant(grantOrder(for: ask, in: node)), to: shard, then(.slot(position)))
         case .fence: node.propose(.fence(ask.lease, client: client), to: shard, then(.slot(position)))
         case .recall: node.ask(.leaseAsGranted(ask.lease, client), of: shard, then(.recalled(position)))
+        case .preview(let next):
+            let place = ShardLane(shard: next, lane: ask.lane)
+            preview(place, then(.slotPreviewed(position, place)), in: &node)
         case .move(let next):
-            search.noteRefusal(of: ask)
             node.propose(.ask(slot: ask.slot, after: ask.lease, shard: next), to: home, then(.slot(position)))
-        case .giveUp:
-            search.noteRefusal(of: ask)
-            node.propose(.exhausted(slot: ask.slot, lease: ask.lease), to: home)
+        case .giveUp: node.propose(.exhausted(slot: ask.slot, lease: ask.lease), to: home)
         case .take(let lease):
             budget.spend(lease.users.count)
             node.leasing.settle(slot: ask.slot, granted: lease, at: home)
@@ -382,19 +436,39 @@ struct LeaseExchange: Operation {
             return leave(with: .failure(busy), in: &node)
         }
         guard reachedLimit == nil, !poll.isOver(at: node.now.monotonic, isDraining: node.isDraining),
+            !order.watchesOthers || otherServicesWithWork(in: node).isEmpty,
             node.leasing.wait(for: order.service, triedIn: poll.triedRound)
-        else { return leave(with: .success(emptyAnswer(in: node)), in: &node) }
+        else {
+            if poll.hasWaited { passWakingOn(in: &node) }
+            return answerEmpty(in: &node)
+        }
+        if order.watchesOthers { node.leasing.watchOthers(than: order.service, isFirst: isVouched) }
         releaseRoom(in: &node)
         endTurn(in: &node)
         phase = .waiting
         let wait = poll.beginWait(at: node.now.monotonic, inRound: node.leasing.workRound(of: order.service))
         if let delay = wait.timer { node.wake(after: delay, then(.due)) }
-        if wait.wakesNext { node.leasing.wakeNextWaiter(order.service) }
+        if wait.wakesNext { passWakingOn(in: &node) }
+    }
+
+    /// Another client may be able to take the work that this one could not.
+    private func passWakingOn(in node: inout NodeContext) {
+        if ShardSearch(for: order.service).mayFindMore(by: node.leasing) { node.leasing.wakeNextWaiter(order.service) }
+    }
+
+    private var isVouched: Bool { homeAnswer?.isVouched ?? false }
+
+    /// Most clients cannot check a service that has its own checker. One that watches knows its services.
+    private func otherServicesWithWork(in node: NodeContext) -> [ServiceName] {
+        let others = node.registry.services.filter {
+            $0.name != order.service && $0.state == .active && (!$0.settings.ownChecker || order.watchesOthers)
+        }
+        return others.map(\.name).filter { ShardSearch(for: $0).mayFindMore(by: node.leasing) }
     }
 
     private mutating func becameDue(in node: inout NodeContext) {
         guard case .waiting = phase, poll.isOver(at: node.now.monotonic, isDraining: node.isDraining) else { return }
-        leave(with: .success(emptyAnswer(in: node)), in: &node)
+        answerEmpty(in: &node)
     }
 
     /// The limit that has stopped the attempt, and when to ask again.
@@ -404,17 +478,15 @@ struct LeaseExchange: Operation {
         return budget.isExhausted ? (.network, Limits.sourceRetrySeconds) : nil
     }
 
-    private func emptyAnswer(in node: NodeContext) -> LeaseAnswer {
+    private mutating func answerEmpty(in node: inout NodeContext) {
+        let crowd = RetrySchedule.Crowd(service: order.service, isVouched: isVouched)
         var answer = LeaseAnswer(
             requested: order.count, cap: homeAnswer?.cap ?? 0, outstanding: homeAnswer?.outstanding ?? 0, leases: [],
-            retryAfterSeconds: reachedLimit?.retrySeconds ?? Limits.emptyRetrySeconds)
+            retryAfterSeconds: reachedLimit?.retrySeconds ?? node.leasing.retrySeconds(of: client, in: crowd))
         answer.limit = reachedLimit?.limit
-        answer.refusingShards = search.refusingShards
-        let others = node.registry.services.filter {
-            $0.name != order.service && $0.state == .active && !$0.settings.ownChecker
-        }
-        answer.servicesWithWork = others.map(\.name).filter { ShardSearch(for: $0).mayFindMore(by: node.leasing) }
-        return answer
+        if answer.outstanding == 0 { answer.coolDownEnd = search.coolDownEnd }
+        answer.servicesWithWork = otherServicesWithWork(in: node)
+        leave(with: .success(answer), in: &node)
     }
 
     /// Replies, and wakes the next request with the same key.

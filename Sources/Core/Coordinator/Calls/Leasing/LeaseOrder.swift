@@ -15,6 +15,8 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
     package var source: Source
     /// The client's upper limits for the duration and the size of each lease.
     package var leaseSeconds: Int?, maxUsers: Int?
+    /// Whether work in another service ends the wait, so that one long poll serves a client of several.
+    package var watchesOthers: Bool = false
 
     package init(
         service: ServiceName, count: Int, waitSeconds: Int, key: Reservation.Key?, source: Source = .local
@@ -55,8 +57,8 @@ package struct LeaseAnswer: Hashable, Sendable {
     package var retryAfterSeconds: Int?
     /// If nothing was granted: the limit that was reached, if any.
     package var limit: Limit?
-    /// If nothing was granted: the shards that had announced work, but had none for this client.
-    package var refusingShards: [ShardID] = []
+    /// If nothing was granted and the client holds no lease: when it can get the waiting users that it has given back.
+    package var coolDownEnd: Timestamp?
     /// If nothing was granted: the other active services for which a shard has announced work.
     package var servicesWithWork: [ServiceName] = []
 

@@ -13,7 +13,7 @@ package struct LongPoll: Sendable {
     /// The readiness round in which the latest attempt began. It never falls.
     package private(set) var triedRound: UInt64 = 0
     /// Whether an earlier wait has set the timer. Only new work leads from a wait to another attempt.
-    private var hasWaited: Bool = false
+    private(set) var hasWaited: Bool = false
 
     package init(until deadline: Duration) { self.deadline = deadline }
 

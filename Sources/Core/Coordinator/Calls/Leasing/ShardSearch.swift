@@ -3,37 +3,81 @@ import ShardMessages
 import Values
 
 /// Where one lease request looks for buckets.
+///
+/// Hints say where anybody could get work, and a preview whether this client could.
 struct ShardSearch: Sendable {
     private let service: ServiceName
-    /// The shards that seemed to have work in each lane when the attempt began, in a random order.
+    /// The shards that seemed to have work in each lane when the attempt began, in a random order, without those whose
+    /// preview has shown none.
     private(set) var urgent: [ShardID] = []
     private(set) var normal: [ShardID] = []
+    /// The lanes in which a preview of this attempt has shown work.
+    private var lanesWithWork: Set<Lane> = []
+    /// The first preview usually shows work, so it is made alone.
+    private var hasPreviewed: Bool = false
     /// Where the request has found no bucket since it began or was woken. It does not ask there again, whatever the
     /// hints say.
-    private var exhausted: Set<ExhaustedShard> = []
+    private var exhausted: Set<ShardLane> = []
+    /// The earliest end of a cool-down that the previews have shown.
+    private(set) var coolDownEnd: Timestamp?
 
     init(for service: ServiceName) { self.service = service }
 
     var isEmpty: Bool { urgent.isEmpty && normal.isEmpty }
-    var refusingShards: [ShardID] { Set(exhausted.map(\.shard)).sorted() }
+
+    private func shards(in lane: Lane) -> [ShardID] { lane == .urgent ? urgent : normal }
 
     mutating func beginAttempt(in leasing: inout LeasingContext) {
         urgent = leasing.shuffledShards(of: service, lane: .urgent, without: exhausted)
         normal = leasing.shuffledShards(of: service, lane: .normal, without: exhausted)
+        lanesWithWork = []
+        hasPreviewed = false
+    }
+
+    /// Whether each lane has no shard left, or begins with one whose preview has shown work.
+    var isPreviewed: Bool { Lane.allCases.allSatisfy { lanesWithWork.contains($0) || shards(in: $0).isEmpty } }
+
+    /// The places to preview next, all at once.
+    mutating func takeNextPreviews() -> [ShardLane] {
+        let count: Int = hasPreviewed ? Limits.previewsAtOnce : 1
+        hasPreviewed = true
+        return Lane.allCases.filter { !lanesWithWork.contains($0) }.flatMap { lane in
+            shards(in: lane).prefix(count).map { ShardLane(shard: $0, lane: lane) }
+        }
+    }
+
+    mutating func note(_ preview: GrantPreview, of place: ShardLane) {
+        guard !preview.hasWork else {
+            lanesWithWork.insert(place.lane)
+            return
+        }
+        exhausted.insert(place)
+        coolDownEnd = [coolDownEnd, preview.coolDownEnd].compactMap(\.self).min()
+        switch place.lane {
+        case .urgent: urgent.removeAll { $0 == place.shard }
+        case .normal: normal.removeAll { $0 == place.shard }
+        }
     }
 
     mutating func noteRefusal(of ask: SlotAsk) {
-        exhausted.insert(ExhaustedShard(shard: ask.lease.shard, lane: ask.lane))
+        exhausted.insert(ShardLane(shard: ask.lease.shard, lane: ask.lane))
     }
 
     /// The shards of this attempt that may still have work in the lane, in their order.
     func remaining(in lane: Lane, by leasing: LeasingContext) -> [ShardID] {
         let withWork = Set(leasing.shardsWithWork(for: service, lane: lane, without: exhausted))
-        return (lane == .urgent ? urgent : normal).filter(withWork.contains)
+        return shards(in: lane).filter(withWork.contains)
     }
 
     /// Whether another attempt would have a shard to ask.
     func mayFindMore(by leasing: LeasingContext) -> Bool {
         Lane.allCases.contains { !leasing.shardsWithWork(for: service, lane: $0, without: exhausted).isEmpty }
+    }
+}
+
+extension GrantPreview {
+    /// A shard that does not answer has no work for now. An ask there would only tie up a slot.
+    init(_ reply: Reply) {
+        self = if case .answer(.mayGrant(let preview)) = reply { preview } else { GrantPreview(hasWork: false) }
     }
 }

@@ -7,12 +7,15 @@ import Values
 ///
 /// Until the slot is decided or fails the request, it awaits exactly one reply, which is the next event. The slot
 /// moves to another shard only after the previous one has committed a permanent refusal, so it never gets two leases.
+/// A move costs two log entries, so it previews that shard first.
 package struct SlotFilling: Equatable, Sendable {
     package enum State: Equatable, Sendable {
         /// The grant is in flight.
         case granting
         /// The grant's outcome is unknown, so the lease id is being fenced.
         case fencing
+        /// The ask was refused, and this shard is saying whether it has work.
+        case previewing(ShardID)
         /// The home shard is committing an ask at the next shard.
         case moving
         /// The lease of an earlier request with the same key is being read. If `isUndecided`, the home shard does not
@@ -26,8 +29,11 @@ package struct SlotFilling: Equatable, Sendable {
     package enum Event: Equatable, Sendable {
         /// The shard has granted the ask, now or before the fence.
         case granted(LeaseRecord)
-        /// The shard will never grant the ask. The slot may try the `alternatives`, in this order.
+        /// The shard will never grant the ask, or its preview shows no work. The slot may try the `alternatives`, in this
+        /// order.
         case refused(alternatives: [ShardID])
+        /// The preview shows work.
+        case foundWork
         /// The home shard has committed the slot's next ask.
         case moved(SlotAsk)
         /// A command had any other outcome.
@@ -45,6 +51,7 @@ package struct SlotFilling: Equatable, Sendable {
         case grant
         case fence
         case recall
+        case preview(ShardID)
         /// Tell the home shard that the ask was refused, and that this shard is next.
         case move(to: ShardID)
         /// Tell the home shard that the ask was refused, and that no shard is left.
@@ -82,14 +89,14 @@ package struct SlotFilling: Equatable, Sendable {
         switch state {
         case .granting: .grant
         case .recalling: .recall
-        case .fencing, .moving, .granted, .closed: nil
+        case .fencing, .previewing, .moving, .granted, .closed: nil
         }
     }
 
     var isDecided: Bool {
         switch state {
         case .granted, .closed: true
-        case .granting, .fencing, .moving, .recalling: false
+        case .granting, .fencing, .previewing, .moving, .recalling: false
         }
     }
 
@@ -105,14 +112,14 @@ package struct SlotFilling: Equatable, Sendable {
         case (.granting, .granted(let lease)), (.fencing, .granted(let lease)):
             return enter(.granted(lease), with: .take(lease))
         case (.granting, .refused(let alternatives)), (.fencing, .refused(let alternatives)):
-            refusers.append(ask.lease.shard)
-            let next = alternatives.first { !refusers.contains($0) }
-            guard let next else { return enter(.closed, with: .giveUp) }
-            return enter(.moving, with: .move(to: next))
+            return leave(ask.lease.shard, for: alternatives)
         case (.granting, .lost), (.granting, .otherOutcome), (.granting, .moved):
             return enter(.fencing, with: .fence)
         case (.fencing, .lost), (.fencing, .otherOutcome), (.fencing, .moved), (.moving, .lost):
             return enter(.closed, with: .leaveToSettlement)
+
+        case (.previewing(let shard), .foundWork): return enter(.moving, with: .move(to: shard))
+        case (.previewing(let shard), .refused(let alternatives)): return leave(shard, for: alternatives)
 
         case (.moving, .moved(let next)):
             ask = next
@@ -131,10 +138,19 @@ package struct SlotFilling: Equatable, Sendable {
 
         case (.granting, .recalled), (.granting, .recallFailed), (.fencing, .recalled), (.fencing, .recallFailed),
             (.moving, .recalled), (.moving, .recallFailed), (.recalling, .granted), (.recalling, .refused),
-            (.recalling, .moved), (.recalling, .otherOutcome), (.recalling, .lost), (.granted, _), (.closed, _):
+            (.recalling, .moved), (.recalling, .otherOutcome), (.recalling, .lost), (_, .foundWork), (.previewing, _),
+            (.granted, _), (.closed, _):
             Invariant.check(false, "a slot gets only the reply that it awaits")
             return nil
         }
+    }
+
+    private mutating func leave(_ refuser: ShardID, for alternatives: [ShardID]) -> Action? {
+        refusers.append(refuser)
+        guard let next = alternatives.first(where: { !refusers.contains($0) }) else {
+            return enter(.closed, with: .giveUp)
+        }
+        return enter(.previewing(next), with: .preview(next))
     }
 
     private mutating func enter(_ next: State, with action: Action?) -> Action? {
