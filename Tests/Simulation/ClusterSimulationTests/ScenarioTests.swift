@@ -52,7 +52,7 @@ struct ScenarioTests {
             scenario.failures.interval = 200...1_500
             scenario.latencies.slowWriteOneIn = 5
             scenario.shards = 1 + Int(seed % 4)
-            scenario.length = .seconds(40)
+            scenario.length = .seconds(60)
             let result = try run(scenario, seed: seed, atLeast: Floor(grants: 2, reports: 15))
             try Seeds.requireActivity(result.counters.crashes > 5, "\(result.counters.crashes) crashes")
         }

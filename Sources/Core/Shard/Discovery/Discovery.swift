@@ -16,20 +16,28 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
 
     // MARK: In the list's shard
 
-    /// Queues the owner's current list, or records that it is beyond `maxDepth` or `maxConnections`. With `again`, also a
-    /// list that was followed before.
+    /// Follows the lists that the owner's present relations come from. That is the current one, unless it is short. With
+    /// `again`, also those that were followed before.
     func followCurrentList(of owner: ListOwner, again: Bool = false) throws {
-        let obeysPresentLimits: Bool = context.version.includes(.discoveryPasses)
         if obeysPresentLimits, try graph.skipped.size(of: owner.id) != nil { try countIfSkipped(owner.id) }
-        guard owner.lists > 0, let lead = try paths.lead(of: owner), let history = try ListHistory(owner, in: lists),
-            let number = try history.currentList(),
-            var list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
-            again || list.state == .complete || list.state == .interrupted
+        guard owner.lists > 0, let lead = try paths.lead(of: owner), let history = try ListHistory(owner, in: lists)
         else { return }
-        let service = history.service
+        for number in try obeysPresentLimits ? history.presentLists() : history.currentList().map({ [$0] }) ?? [] {
+            guard let list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
+                again || list.state == .complete || list.state == .interrupted
+            else { continue }
+            try follow(list, by: lead, in: history.service)
+        }
+    }
+
+    private var obeysPresentLimits: Bool { context.version.includes(.discoveryPasses) }
+
+    /// Queues the list, or records that it is beyond `maxDepth` or `maxConnections`.
+    private func follow(_ stored: StoredList, by lead: CrawlPath, in service: Service) throws {
+        var list: StoredList = stored
         if obeysPresentLimits, list.size > service.settings.maxConnections {
             try liftStop(.dailyBudget, of: list.id, service.name)
-            return try countIfSkipped(owner.id)
+            return try countIfSkipped(list.id.owner)
         }
         var isRepeated = list.state == .followed
         list.state = .followed
@@ -95,11 +103,11 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
         let waiting = try ledger.stops(of: owner.id).filter { $0.reason == .dailyBudget }.map(\.list)
         guard !waiting.isEmpty, let history = try ListHistory(owner, in: lists) else { return }
 
-        let (current, leadsOn) = try (history.currentList(), paths.lead(of: owner) != nil)
-        for id in waiting where id.number != current || !leadsOn {
+        let (present, leadsOn) = try (history.presentLists(), paths.lead(of: owner) != nil)
+        for id in waiting where !present.contains(id.number) || !leadsOn {
             try liftStop(.dailyBudget, of: id, history.service.name)
             // If a revert or its undoing makes it the current list again, it is followed again.
-            guard id.number != current, var list = try graph.lists.list(id) else { continue }
+            guard !present.contains(id.number), var list = try graph.lists.list(id) else { continue }
             list.state = .interrupted
             try graph.lists.save(list)
         }

@@ -129,6 +129,10 @@ final class ListHistory {
 
     func currentList() throws -> Int? { try (whole?.last { $0.relation.validTo == nil } ?? openPeriod())?.list }
 
+    /// The current list, and the earlier ones whose relations it continues. Those that it continues only for accounts with
+    /// ids are included after a revert, because with older clients they can be the whole history.
+    func presentLists() throws -> [Int] { try currentList().map { try chain(to: $0, withIDs: whole != nil) } ?? [] }
+
     /// The number of clients that agreed on the latest list.
     func witnesses() throws -> Int { try (whole?.last ?? openPeriod())?.witnesses ?? 1 }
 

@@ -70,10 +70,13 @@ struct ListReview: UsesChannels, UsesGraph {
             try stage == .claiming || graph.lists.hasRevertedLease(owner.id),
             let history = try ListHistory(owner, in: lists)
         else { return nil }
+        // A list may have been followed before `maxDepth` was lowered.
+        let ignoresDepth: Bool = stage == .doubting && context.version.includes(.discoveryPasses)
         let numbers: [Int] = try (1...owner.lists).filter { number in
             let id: ListID = ListID(owner: owner.id, number: number)
             let state: StoredList.State? = try graph.lists.list(id)?.state
-            return try (state == .followed || state == .interrupted) && !graph.ledger.hasStop(.maxDepth, on: id)
+            return try (state == .followed || state == .interrupted)
+                && (ignoresDepth || !graph.ledger.hasStop(.maxDepth, on: id))
                 && history.counts(number) == (stage == .claiming)
         }
         defer { rows += owner.lists * Limits.rowsPerListHistory }

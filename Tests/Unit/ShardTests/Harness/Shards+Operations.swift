@@ -125,10 +125,12 @@ extension Shards {
     /// Holds the preview to I24 in every test that leases: it misses nothing, and does not keep promising in vain.
     private func grantAfterPreview(_ order: GrantOrder) throws -> Outcome {
         let shard = order.lease.shard
-        let hadWork = try preview(order).hasWork
+        let (hadWork, readyBefore) = (try preview(order).hasWork, summaries[shard]?.ready)
         let outcome = try apply(.grant(order), to: shard)
         if outcome == .nothingToGrant {
-            #expect(try !preview(order).hasWork, "the preview promises work after a refusal")
+            // One grant forms only a few buckets.
+            let hasFormedBuckets = summaries[shard]?.ready != readyBefore
+            #expect(try !preview(order).hasWork || hasFormedBuckets, "the preview promises work after a refusal")
         } else {
             #expect(hadWork, "the preview has missed a bucket")
         }

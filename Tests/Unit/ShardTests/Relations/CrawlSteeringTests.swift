@@ -159,6 +159,30 @@ struct CrawlSteeringTests {
         #expect(try go(depth: 2, connections: 10) == [10, 0, 0])
     }
 
+    @Test("a revert still withdraws what a list has brought before maxDepth was lowered")
+    func revertAfterLowerDepth() throws {
+        let crawl = try crawl()
+        try crawl.shards.configure(.followings) { $0.settings.maxDepth = 0 }
+        try steer(crawl, .discover)
+        try crawl.shards.revert(crawl.ann)
+        try crawl.settle()
+        let left = try waiting(in: crawl)
+        #expect(left == 1, "only the seed is read again")
+    }
+
+    @Test("the follows that a short list continues lead on too")
+    func I25_shortListAfterWholeOne() throws {
+        let crawl = try crawl { $0.maxDepth = 0 }
+        try crawl.shards.checkAgain("seed", service: .followings)
+        var short = Crawl.part("seed", ["user0"])
+        short.details.flags = ["listShort"]
+        try crawl.report([short], #require(try crawl.shards.lease(crawl.ann, service: .followings).first))
+        try crawl.shards.configure(.followings) { $0.settings.maxDepth = 1 }
+        try steer(crawl, .discover)
+        let left = try [waiting(in: crawl), crawl.discovery()[.maxDepth]]
+        #expect(left == [10, 0])
+    }
+
     @Test("the work of one crawl is not under way for another service")
     func ownWork() throws {
         let crawl = try Crawl { ($0.maxDepth, $0.discoverFor) = (1, [.dmcheck]) }
