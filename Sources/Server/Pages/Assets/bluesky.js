@@ -120,9 +120,9 @@ export class Bluesky {
   }
 
   /** The same for one page of a list, which has `profiles` and the next `cursor`. */
-  async page(direction, actor, cursor) {
+  async page(direction, actor, cursor, limit = 100) {
     const [method, key] = direction === "followers" ? ["graph.getFollowers", "followers"] : ["graph.getFollows", "follows"];
-    const query = { actor, limit: 100, ...cursor && { cursor } };
+    const query = { actor, limit, ...cursor && { cursor } };
     const body = await this.#get(method, query, page => Array.isArray(page[key]), strikesPerAccount);
     return { profiles: body?.[key], cursor: body?.cursor, verdict: body && verdictOf(body, actor) };
   }

@@ -13,6 +13,8 @@ const neededStreams = 4;
 const leaseSeconds = 60;
 // Half a minute of the tab's pace.
 const requestsPerLease = 150;
+// A call without a result for this long holds up no other work. It may need a shard that is lost.
+const overdueSeconds = 10;
 
 /** Returns a random client id (at most 19 digits) and secret. */
 export function newCredential() {
@@ -46,12 +48,15 @@ export class Client {
   #leases = new Set();
   // The batches and lists that are being worked on. Each has one request under way at a time.
   #streams = 0;
+  // For each lease with lists that wait for their second reading, oldest first: its service, and what ends the wait.
+  #resting = new Map();
   // The lists that it has looked up, and their pages.
   #seen = { lists: 0, pages: 0 };
   // Leases in a row that had to be given back without a single result.
   #fruitless = 0;
   #isNodeOlder = false;
   #isLeasing = false;
+  #isListing = false;
   #turn = 0;
 
   /** `identity` is `{id, secret, name, displayName, invite}`. `page` has `onRegistered`, `onStatus` and `onResults`. */
@@ -110,34 +115,85 @@ export class Client {
   /** The services take turns. After a reload or a lost answer the client already holds leases, so no key is needed. */
   async #nextLeases() {
     const services = (await this.call("GET", `clients/${this.identity.id}/services?limit=1000`)).items.filter(isForBrowsers);
-    let seconds = 30;
-    let coolDownEnd = Infinity;
-    let isNetworkAtLimit = false;
+    const wasBusy = this.#leases.size > 0;
+    const answers = [];
     this.#isLeasing = true;
-    // A lease that ends during the call may still be listed.
-    const held = new Set(this.#leases);
-    let leases = (await this.call("GET", "leases")).items.filter(lease => !held.has(lease.id));
-    for (let left = services.length; leases.length === 0 && left > 0; left--) {
-      const answer = await this.#askForLease(services[this.#turn++ % services.length]);
+    let leases = await this.#unknownLeases();
+    while (leases.length === 0 && answers.length < services.length) {
+      const service = services[this.#turn++ % services.length];
+      const answer = await this.#askForLease(service);
+      if (answer.leases.length === 0 && answer.outstanding >= answer.cap) this.#makeRoom(service.name, answer.cap);
+      answers.push(answer);
       leases = answer.leases;
-      isNetworkAtLimit ||= answer.reason === "network";
-      if (answer.coolDownUntil) coolDownEnd = Math.min(coolDownEnd, Date.parse(answer.coolDownUntil));
-      seconds = Math.min(seconds, answer.retryAfterSeconds ?? 0);
     }
     this.#isLeasing = false;
     // The service may have got its own checker since the lease was taken.
     for (const { id } of leases.filter(lease => lease.ownChecker)) await this.call("DELETE", `leases/${id}`).catch(() => {});
     leases = leases.filter(lease => !lease.ownChecker);
     if (leases.length > 0) return leases;
-    if (this.#leases.size === 0 && isNetworkAtLimit) {
+    if (!wasBusy) this.#explainWait(answers);
+    // The held leases may be the reason for a limit, so a busy tab asks again soon.
+    const isAtLimit = answers.some(({ reason }) => reason !== "noWork" && reason !== "paused");
+    const asked = answers.length > 0 ? Math.max(...answers.map(answer => answer.retryAfterSeconds ?? 0)) : 30;
+    if (wasBusy) await this.#pauseBesideWork(isAtLimit ? 1 : asked);
+    else await sleep(Math.max(asked, 2), this.#abort.signal);
+    return [];
+  }
+
+  /** The last lease may end during a long pause, and the page should then say so. */
+  async #pauseBesideWork(seconds) {
+    await sleep(1, this.#abort.signal);
+    for (let left = seconds - 1; left > 0; left--) {
+      if (this.#leases.size === 0) this.page.onStatus("idle");
+      await sleep(1, this.#abort.signal);
+    }
+  }
+
+  /** The client's leases that this run does not work on. While one lease is in a lost shard, the node lists none. */
+  async #unknownLeases() {
+    if (this.#isListing) return [];
+    this.#isListing = true;
+    // A lease that ends during the call may still be listed.
+    const held = new Set(this.#leases);
+    const listing = this.call("GET", "leases").finally(() => { this.#isListing = false; });
+    const page = await Promise.race([listing, sleep(overdueSeconds, this.#abort.signal)]);
+    return page?.items.filter(lease => !held.has(lease.id)) ?? [];
+  }
+
+  /** Says why a tab without leases has got none. */
+  #explainWait(answers) {
+    const coolDownEnd = Math.min(...answers.filter(answer => answer.coolDownUntil).map(answer => Date.parse(answer.coolDownUntil)));
+    if (answers.some(answer => answer.reason === "network")) {
       this.page.onStatus("waiting", "Your network has taken too many accounts without reporting them, so it gets no work for up to an hour. "
         + "Leave this tab open, or ask the organisers to raise unreportedUsersPerSource.");
-    } else if (this.#leases.size === 0 && coolDownEnd < Infinity) {
+    } else if (coolDownEnd < Infinity) {
       this.page.onStatus("waiting", `This tab has given the remaining accounts back, and a cool-down keeps it from them until ${clockTime(coolDownEnd)}. `
         + "Leave it open, or ask the organisers to vouch for you.");
-    } else if (this.#leases.size === 0) this.page.onStatus("idle");
-    await sleep(this.#leases.size > 0 ? 1 : Math.max(seconds, 2), this.#abort.signal);
-    return [];
+    } else this.page.onStatus("idle");
+  }
+
+  /** Keeps half of the cap for other work: the oldest leases beyond that stop waiting for their second readings. */
+  #makeRoom(service, cap) {
+    const resting = [...this.#resting.values()].filter(lease => lease.service === service);
+    for (const { hurry } of resting.slice(0, Math.max(0, resting.length - Math.floor(cap / 2)))) hurry.abort();
+  }
+
+  /** Waits before a second reading. Returns whether it has waited the whole time. */
+  async #rest({ id, service }, seconds) {
+    const resting = this.#resting.get(id) ?? { service, hurry: new AbortController(), lists: 0 };
+    this.#resting.set(id, resting);
+    resting.lists++;
+    const signal = AbortSignal.any([this.#abort.signal, resting.hurry.signal]);
+    const isWhole = await this.#asStreams(-1, () => sleep(seconds, signal)).then(() => true, () => false);
+    if (--resting.lists === 0) this.#resting.delete(id);
+    this.#abort.signal.throwIfAborted();
+    return isWhole;
+  }
+
+  /** Waits for a call of a stream. Once it is overdue, other work takes the stream's place. */
+  async #withoutBlocking(call) {
+    await Promise.race([call, sleep(overdueSeconds, this.#abort.signal)]);
+    return this.#asStreams(-1, () => call);
   }
 
   async #askForLease({ name: service, direction }) {
@@ -167,7 +223,7 @@ export class Client {
     const size = ({ profile }) => Math.min(sizeOf(profile, lease) ?? 0, lease.maxConnections);
     this.#seen.lists += found.length;
     this.#seen.pages += found.reduce((sum, one) => sum + Math.floor(size(one) / 100) + 1, 0);
-    const rest = seconds => this.#asStreams(-1, () => sleep(seconds, this.#abort.signal));
+    const rest = seconds => this.#rest(lease, seconds);
     await Promise.all(found.sort((one, other) => size(other) - size(one)).map(one => this.#asStreams(1, async () => {
       for await (const row of readList(this.bluesky, one, lease, rest)) await report([row]);
     })));
@@ -176,12 +232,15 @@ export class Client {
   async #finish(lease) {
     const finished = new AbortController();
     let [isOpen, accepted] = [true, 0];
+    // Failed reports are repeated one at a time, because a browser has only six connections to a node.
+    let repeated = Promise.resolve();
+    const repeatInTurn = send => this.#withoutBlocking(repeated = repeated.then(send));
     const report = async results => {
       if (results.length === 0) return;
       // An older node rejects a row with a field that it does not know.
       if (!lease.takesFlags) for (const result of results) delete result.flags;
       if (!lease.takesIDs) for (const result of results) result.currentName = result.listSize = undefined;
-      const receipt = await this.call("POST", `leases/${lease.id}/results`, { results });
+      const receipt = await this.call("POST", `leases/${lease.id}/results`, { results }, repeatInTurn);
       if (receipt.state !== "open") isOpen = false;
       if (results[0].complete === false) return;
       this.page.onResults(results, receipt.accepted + receipt.replayed);
@@ -218,8 +277,8 @@ export class Client {
     }
   }
 
-  /** Returns the body of the answer. Repeats the call while the node is unreachable or busy. */
-  async call(method, path, json) {
+  /** Returns the body of the answer. Repeats the call while the node is unreachable or busy, through `repeat` if that is given. */
+  async call(method, path, json, repeat) {
     const { signal } = this.#abort;
     const headers = json ? { ...this.headers, "Content-Type": "application/json" } : this.headers;
     for (let failures = 0; ; failures++) {
@@ -236,6 +295,7 @@ export class Client {
         ? `The server cannot be reached, and this tab keeps trying. ${outageAdvice()}`
         : "The server is busy or cannot be reached. This tab keeps trying.");
       await sleep(Math.max(body?.retryAfterSeconds ?? 0, Math.min(2 ** failures, 30)) + Math.random(), signal);
+      if (repeat) return repeat(() => this.call(method, path, json));
     }
   }
 }

@@ -14,6 +14,8 @@ import { detailsOf, hasOptedOut, isDID, nameOf } from "./bluesky.js";
 // After this many empty pages in a row, the list is left to another volunteer.
 const emptyPages = 100;
 
+const usersPerPage = 100;
+
 // Bluesky gives the same answer to the same request for half a minute.
 const cacheSeconds = 31;
 
@@ -36,7 +38,7 @@ function entries(profiles, lease) {
  * @param {Bluesky} bluesky
  * @param {{ user: User, profile?: any, verdict?: string }} found What the look-up of the account has found.
  * @param {Lease} lease
- * @param {(seconds: number) => Promise<void>} rest Waits, while other work goes on.
+ * @param {(seconds: number) => Promise<boolean>} rest Waits, while other work goes on. It gives false if it ends early.
  * @returns {AsyncGenerator<Row, void>}
  */
 export async function* readList(bluesky, { user, profile, verdict }, lease, rest) {
@@ -55,10 +57,11 @@ export async function* readList(bluesky, { user, profile, verdict }, lease, rest
   let part = user.nextPart ?? 0;
   // Bluesky sometimes ends a list early. A second reading adds to the first, because the node ignores repeated names.
   for (const isRepeated of [false, true]) {
-    if (isRepeated) await rest(cacheSeconds);
+    // Pages of another size are not in the cache.
+    const limit = isRepeated && !(await rest(cacheSeconds)) ? usersPerPage - 1 : usersPerPage;
     const pages = new Set();
     for (let cursor = "", read = 0, empty = 0, isLast = false; !isLast; ) {
-      const page = await bluesky.page(lease.direction, profile.did, cursor);
+      const page = await bluesky.page(lease.direction, profile.did, cursor, limit);
       if (!page.profiles) return page.verdict && (yield { screenName, outcome: page.verdict });
       const key = page.profiles.map((/** @type {{ did: string }} */ other) => other.did).join();
       const isCircle = key !== "" && pages.has(key);
