@@ -224,7 +224,10 @@ final class XCheckerTests: Sendable {
 
     @Test("a refused connection costs nothing")
     func refusedConnection() async throws {
-        let checker = try checker(PlatformConnection(base: StubNode.nobody().description, seconds: 3600))
+        // With the real clock, a busy machine would use up the time for the first contact.
+        let stopped = PersistentChecker.Stopwatch(now: { .zero }, sleep: { _ in })
+        let checker = try checker(
+            PlatformConnection(base: StubNode.nobody().description, seconds: 3600, clock: stopped))
         let run = try await PlatformRun(checker, "open")
         await checker.close()
         #expect(run.isTemporaryFailure)
