@@ -58,18 +58,35 @@ package enum Limits {
     static let reportAgeSeconds = 5.0
     /// How long a lease request may wait at the node: short, since a clean stop waits for its answer.
     static let leaseWaitSeconds = 3
+    /// The long polls of an idle volunteer double from the first to the longest. The first is short, because only its end
+    /// shows work that has come to another service just before. With the longest, a silent connection is still noticed
+    /// within half a minute.
+    static let idlePollSeconds: (first: Int, longest: Int) = (1, 10)
+    /// The longest poll for one of several services at a node that cannot watch the others.
+    static let unwatchedPollSeconds: Int = 2
+    /// The shortest pause after a poll that the work of others has ended. It keeps below one request a second.
+    static let falseAlarmPauseSeconds: Double = 1.5
+    /// How long a poll waits for the connection, before it opens another: several round trips.
+    static let connectionTurnSeconds: Double = 1
+    /// A call without a result for this long holds up no other work. A node answers within this time if it can.
+    static let overdueSeconds: Double = 10
     /// Maximum workers per volunteer; well above the default cap of 10 leases per client.
     package static let workers = 100
-    /// A program is at fault itself once it has failed on this many different accounts in a row. Fewer may be those that
-    /// other volunteers have given back, which a cluster hands out first.
+    /// A program that has failed on this many different accounts in a row is asked about a control account. So many leases
+    /// fill the default cap. It is asked sooner if it has never worked, because a short list would end the volunteer.
+    static let accountsBeforeControl: (usual: Int, onTrial: Int) = (10, 2)
+    /// A program is at fault itself once it has failed on the control account, and on this many others in a row. One
+    /// account is too little evidence, since the control may be one on which it fails.
     static let accountsBeforeBlame: Int = 20
+    /// How long a program may take for the control account.
+    static let controlSeconds: Double = 60
     /// Failures in a row of a checker at fault, after which it rests. Also the usual attempts at one account.
     package static let checkerFailures = 3
     /// Failures in a row after which the lease is given back. With the rests between them, they take two minutes.
     static let checkerFailuresBeforeRelease: Int = 6
-    /// The pause before a lease's next run after a failure. It is shorter until the checker has worked, because somebody
-    /// who has just started it waits to learn whether it does.
-    static let retrySeconds: (usual: Double, onTrial: Double) = (1, 0.2)
+    /// The pause before a lease's next run after a failure. It is short until the checker has worked, because somebody
+    /// who has just started it waits to learn whether it does. It is also short if the accounts are known to be the cause.
+    static let retrySeconds: (usual: Double, short: Double) = (1, 0.2)
     /// The pauses between the attempts at one account. While the checker answers no other, it may be down, so the
     /// attempts then cover two minutes.
     static let attemptPauses: (usual: [Double], inDoubt: [Double]) = ([1, 4], [4, 15, 30, 60])
@@ -91,7 +108,7 @@ package enum Limits {
     static let sleepSeconds: Double = 20
     /// Shorter waits are not announced.
     static let shownWaitSeconds = 10.0
-    /// The pause that a node asks for when a service has no work.
+    /// The pause that a node with few clients asks for when a service has no work.
     static let idleRetrySeconds: Double = 1
     /// How long a clean stop tries to deliver before it leaves the rest to expire.
     static let stopSeconds = 15.0
@@ -183,4 +200,10 @@ package enum Limits {
     static let tokenFileBytes = 16 << 10
     /// How long a login waits for the browser: enough to find a password and a second factor.
     package static let loginSeconds = 600.0
+
+    /// The most connections of a volunteer to one node. Ten are for five leases in lost shards, each of which keeps a
+    /// report and a renewal waiting.
+    package static func connections(workers: Int, platform: PlatformTerms?) -> Int {
+        2 * workers + 2 + (platform?.requestsInFlight ?? 0) / 2 + 10
+    }
 }

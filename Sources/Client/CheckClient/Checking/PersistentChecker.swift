@@ -22,7 +22,8 @@ package actor PersistentChecker: Checker {
     private static let hanging: (time: Duration, strikes: Int) = (.seconds(10), 3)
     /// The first pause after a failure. It doubles four times at most.
     private static let firstPause: Duration = .milliseconds(250)
-    /// If there is no known good account to probe with, this many failures in a row mean that the platform is down.
+    /// If no account has been answered yet, the platform's own is the probe after this many failures in a row. Where a
+    /// probe costs money, they mean that the platform is down.
     private static let failuresOfOutage: Int = 12
     /// How long to retry without progress. Including the last request's timeout, that is at most two minutes.
     private static let patience: Duration = .seconds(90)
@@ -231,13 +232,17 @@ package actor PersistentChecker: Checker {
     private func isPlatformUp() async throws -> Bool {
         failuresInARow += 1
         var isUp: Bool = hasReachedPlatform() && failuresInARow < Self.failuresOfOutage
-        if let probeAccount, terms.centsPerUser == 0 {
+        let isInDoubt: Bool = hasReachedPlatform() && !isUp
+        if let probeAccount = probeAccount ?? (isInDoubt ? terms.platform.ownAccount : nil), terms.centsPerUser == 0 {
             let recorded = RecordedLines(isFinal: isAlone)
             // The error can be ignored, because a failed probe gives no result.
             try? await base.check([probeAccount]) { _ = recorded.record($0) }
             isUp = recorded.all.contains { if case .result = $0 { true } else { false } }
             hasProbeSucceeded = isUp
-            if isUp { failuresInARow = 0 }
+            if isUp {
+                failuresInARow = 0
+                self.probeAccount = probeAccount
+            }
         }
         if failuresInARow > 0 { try await clock.sleep(Self.pause(after: isUp ? 1 : failuresInARow)) }
         return isUp

@@ -98,7 +98,8 @@ package struct AuthorityUpdate: Sendable {
                 _ = try? await check(client)
             } else if asked.duration(to: .now) >= .seconds(Limits.memberCheckSeconds) {
                 asked = .now
-                guard let members = try? await client.send(.authority).members, members != remembered() else {
+                guard let members = try? await client.sendBetweenPolls(.authority).members, members != remembered()
+                else {
                     continue
                 }
                 _ = try? await check(client)

@@ -33,6 +33,7 @@ public final class ClusterClient: Sendable {
     /// The index of the node that answered last. Races between calls are harmless, because any value is valid.
     package let preferred = Atomic<Int>(0)
     let silent: SilentNodes
+    package let turns: ConnectionTurns = ConnectionTurns()
     /// Set when a node's certificate was refused: the cluster may have a new authority.
     let latestDistrust: Mutex<Distrust?> = Mutex(nil)
     /// The TLS configuration, if it was replaced after initialization.

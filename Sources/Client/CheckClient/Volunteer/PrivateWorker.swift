@@ -10,6 +10,9 @@ package final class PrivateWorker: Sendable {
     private static let leasesAtOnce: Int = 2
     private static let firstPause: Duration = .milliseconds(100)
     private static let longestPause: Duration = .seconds(15)
+    /// After so long a pause, a request may also wait for the end of the volunteer's long poll. A node asks a vouched
+    /// client for a shorter one.
+    private static let unhurriedPause: Duration = .seconds(5)
     /// A node of an earlier release has no such work, and is asked again after this time.
     private static let oldNodePause: Duration = .seconds(60)
     /// The interval at which a lease on a group is renewed: a third of its duration.
@@ -24,6 +27,7 @@ package final class PrivateWorker: Sendable {
     private let isEager: Bool
     private let links: @Sendable () throws -> any PlatformAPI
     private let onFailure: @Sendable (PlatformFailure, _ lasting: Duration) -> Void
+    private let leasesUnderWay: Atomic<Int> = Atomic(0)
     /// When the platform first failed after the last progress.
     private let failingSince = Mutex<ContinuousClock.Instant?>(nil)
     /// How often the reading of each list of groups has failed in a row.
@@ -53,20 +57,26 @@ package final class PrivateWorker: Sendable {
         }
     }
 
-    /// - Parameter isFirst: while there is no work, only the first loop polls as often as the node allows.
+    /// - Parameter isFirst: while there is no work, only the first loop asks for some.
     private func loop(isFirst: Bool) async {
         var pause: Duration = .zero
         repeat {
-            let longer: Duration = max(Self.firstPause, min(pause * 2, Self.longestPause))
+            let doubled: Duration = max(Self.firstPause, pause * 2)
+            let longer: Duration = min(doubled, Self.longestPause)
+            guard isFirst || pause == .zero || leasesUnderWay.load(ordering: .relaxed) > 0 else {
+                pause = isEager ? Self.firstPause : min(doubled, .seconds(1))
+                continue
+            }
+
             do throws(ClientError) {
-                let grant: PrivateGrant = try await askForWork()
+                let grant: PrivateGrant = try await askForWork(canWait: pause >= Self.unhurriedPause)
                 guard let lease = grant.lease else {
-                    pause =
-                        isEager
-                        ? Self.firstPause : min(longer, .seconds(grant.retryAfterSeconds ?? 1) * (isFirst ? 1 : 3))
+                    pause = isEager ? Self.firstPause : min(doubled, .seconds(grant.retryAfterSeconds ?? 1))
                     continue
                 }
+                leasesUnderWay.add(1, ordering: .relaxed)
                 let failure: PlatformFailure? = await work(on: lease)
+                leasesUnderWay.subtract(1, ordering: .relaxed)
                 if case .wait(let seconds) = failure {
                     pause = .seconds(seconds)
                 } else {
@@ -80,7 +90,9 @@ package final class PrivateWorker: Sendable {
         } while (try? await Task.sleep(for: pause)) != nil
     }
 
-    private func askForWork() async throws(ClientError) -> PrivateGrant {
+    private func askForWork(canWait: Bool) async throws(ClientError) -> PrivateGrant {
+        let turn: ConnectionTurns.Turn? = canWait ? await client.turns.betweenPolls() : nil
+        defer { turn?.finish() }
         do { return try await client.send(.privateLease(allGroups: true)) } catch {
             // A node of an earlier release does not know the parameter.
             guard error.kind == .invalidRequest else { throw error }

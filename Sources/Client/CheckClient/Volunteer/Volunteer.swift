@@ -54,8 +54,11 @@ package struct Volunteer: Sendable {
         return totals
     }
 
-    /// The size of the results that the cluster has not confirmed, counted in users.
-    var backlog: Int { leases.all.reduce(0) { $0 + $1.backlog } }
+    /// Whether the runs for lists must wait, because the cluster has not confirmed enough of their results.
+    package var pausesLists: Bool {
+        leases.all.reduce(0) { $1.isCutOff && !$1.isInRun ? $0 : $0 + $1.backlog } >= Limits.unreportedListedUsers
+    }
+
     var isWorking: Bool { if case .working = phase { true } else { false } }
     var isStopping: Bool { if case .stopping = phase { true } else { false } }
     private var isFinished: Bool { if case .finished = phase { true } else { false } }
@@ -104,8 +107,12 @@ package struct Volunteer: Sendable {
 
     private mutating func takeDueSteps() {
         spending.watch(in: &agenda)
+        leases.watchContact(in: &agenda)
         watchRuns()
         counters.outlook.survey(leases.all, usersPerPage: configuration.platform?.usersPerPage ?? 1)
+        // The listing fails for as long as one lease is in a lost shard.
+        if case .listingLeases = phase, leases.isListingStuck(in: &agenda) { phase = .working }
+
         switch phase {
         case .registering:
             registration.sendIfDue(.register, in: &agenda)
@@ -121,12 +128,13 @@ package struct Volunteer: Sendable {
             leases.report(in: &agenda)
             services.listIfDue(in: &agenda)
             leases.renew(in: &agenda)
+            leases.askForSaved(in: &agenda)
             askForLeases()
-            leases.checkOthers(in: &agenda)
+            leases.listAgainIfDue(in: &agenda)
             if let reason = requests.finalRefusal, leases.isEmpty { finish(.failed(reason)) }
         case .stopping(let until, let outcome):
             leases.report(stoppingAt: until, in: &agenda)
-            let isDelivered = leases.isEmpty && !requests.isUnderWay
+            let isDelivered = leases.isEmpty && !requests.mayBringLease
             if isDelivered || agenda.isDue(until) { finish(outcome) }
         case .finished: break
         }

@@ -39,6 +39,7 @@ package enum VolunteerAnswer: Sendable {
     case registered
     case services([OfferedService])
     case leases([Lease])
+    case shown(Lease)
     case granted(Grant)
     case renewed(Renewal)
     case received(Receipt)
@@ -51,6 +52,7 @@ package enum VolunteerCall: Hashable, Sendable {
     case register
     case listServices
     case listLeases
+    case showLease(String)
     case lease(LeaseRequest, key: String)
     case renew(lease: String)
     case report(lease: String, Report)

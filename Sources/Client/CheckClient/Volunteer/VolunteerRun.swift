@@ -84,7 +84,7 @@ package struct VolunteerRun: Sendable {
                         break loop
                     }
                 }
-                runs.setPaused(volunteer.backlog >= Limits.unreportedListedUsers)
+                runs.setPaused(volunteer.pausesLists)
             }
             timer?.cancel()
             group.cancelAll()
@@ -118,7 +118,7 @@ package struct VolunteerRun: Sendable {
                 await afterRegistering()
                 return answer
             case .listServices:
-                let page = try await client.send(
+                let page = try await client.sendBetweenPolls(
                     .services(offeredTo: profile.id).asking("limit", "\(CommonLimits.pageItems)"))
                 return .answer(id, .services(page.items))
             case .listLeases:
@@ -132,7 +132,14 @@ package struct VolunteerRun: Sendable {
                     leases += page.answer.items
                 }
                 return .answer(id, .leases(leases), nodeTime: page.nodeTime)
+            case .showLease(let lease):
+                let reply = try await client.exchange(.lease(lease))
+                return .answer(id, .shown(reply.answer), nodeTime: reply.nodeTime)
             case .lease(let request, let key):
+                // Only a volunteer that has been idle for a while waits longer than usual.
+                let isIdle = request.waitSeconds ?? 0 > Limits.leaseWaitSeconds
+                let turn: ConnectionTurns.Turn? = isIdle ? await client.turns.forPoll() : nil
+                defer { turn?.finish() }
                 let reply = try await client.exchange(.lease(request, key: key))
                 await enrolment.catchUp(with: reply.answer.leases)
                 return .answer(id, .granted(reply.answer), nodeTime: reply.nodeTime)

@@ -165,7 +165,7 @@ struct WorkCommand: AsyncParsableCommand {
     {
         let platform = choice.platform
         let saved = try savedWork(beside: access.profilePath)
-        let client = try access.client(connections: 2 * processes + 2 + (platform?.requestsInFlight ?? 0) / 2)
+        let client = try access.client(connections: Limits.connections(workers: processes, platform: platform))
         let signals = StopSignals()
         let journal = WorkJournal(json: node.json, centsPerUser: platform?.centsPerUser ?? 0, stop: signals.stop)
         var generator = SystemRandomNumberGenerator()

@@ -71,9 +71,11 @@ final class WorkJournal: Sendable {
         }
     }
 
-    /// Gives up after a second.
+    /// Gives up a second after it has asked.
     private static func readJob(at client: ClusterClient) async -> DatedProgress? {
-        await withTaskGroup(of: DatedProgress?.self) { group in
+        let turn = await client.turns.betweenPolls()
+        defer { turn.finish() }
+        return await withTaskGroup(of: DatedProgress?.self) { group in
             group.addTask { try? await client.datedProgress() }
             group.addTask {
                 try? await Task.sleep(for: .seconds(1))

@@ -18,12 +18,13 @@ struct OwnNode: Sendable {
         }
     }
 
-    func client(_ credential: Credential, patienceSeconds: Double? = nil) throws -> ClusterClient {
+    func client(_ credential: Credential, patienceSeconds: Double? = nil, connections: Int = 8) throws -> ClusterClient
+    {
         let location: ClusterLocation = location
         return try ClusterClient(
             nodes: NodeAddress.given(location.urls), credential: credential,
             trust: location.authority.map { .authority(file: $0) } ?? .system, patienceSeconds: patienceSeconds,
-            proxies: ProxySettings(environment: [:], exceptLoopback: true))
+            connections: connections, proxies: ProxySettings(environment: [:], exceptLoopback: true))
     }
 
     func operatorsClient() throws -> ClusterClient {

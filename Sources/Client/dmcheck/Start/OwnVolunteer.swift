@@ -61,7 +61,9 @@ struct OwnVolunteer: Sendable {
         let outcome: VolunteerOutcome = try await ClusterClient.with(node.operatorsClient()) {
             [configuration] owner in
             let invite: String? = try await owner.inviteIfNeeded(for: profile.id)
-            let client: ClusterClient = try node.client(profile.credential, patienceSeconds: 0)
+            let client: ClusterClient = try node.client(
+                profile.credential, patienceSeconds: 0,
+                connections: Limits.connections(workers: configuration.workers, platform: configuration.platform))
             return try await ClusterClient.with(client) { client in
                 let checker: any Checker = try CheckerChoice.platform(Self.platform).checker(
                     environment: environment, tokenFile: nil)

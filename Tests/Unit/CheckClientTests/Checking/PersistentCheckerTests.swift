@@ -80,6 +80,15 @@ struct PersistentCheckerTests {
         #expect(await checker.failed == ["user7"] && world.requests.withLock { $0 } == before + 2)
     }
 
+    @Test("failing accounts are no outage, even if no other has been answered yet")
+    func onlyFailing() async throws {
+        let world = World { names, _ in names == ["bsky.app"] ? nil : .temporary("500") }
+        let checker = world.checker(isAlone: false)
+        try await world.run(checker, names)
+        #expect(await checker.failed == Set(names))
+        #expect(world.results.isEmpty)
+    }
+
     @Test("accounts whose requests hang are set aside, and the others are checked", arguments: [1, 3])
     func hanging(count: Int) async throws {
         let bad = Set(names.suffix(count))

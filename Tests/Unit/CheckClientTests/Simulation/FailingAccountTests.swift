@@ -25,7 +25,7 @@ struct FailingAccountTests {
     }
 
     @Test(
-        "twelve accounts that always fail and come first hold nothing back, and no sound one is looked up twice",
+        "twelve accounts that always fail and come first hold nothing back, and only controls repeat a look-up",
         arguments: [0, 5], [1, 12])
     func leftovers(answeredBefore: Int, bucketSize: Int) {
         var plan = plan(accounts: 12 + 40 + answeredBefore)
@@ -38,9 +38,56 @@ struct FailingAccountTests {
         simulation.run { simulation.seconds > 60 }
 
         #expect(simulation.cluster.answered.count == 40 + answeredBefore)
-        #expect(simulation.cluster.answered.allSatisfy { simulation.checker.lookUps[$0] == 1 })
+        let sound = simulation.cluster.answered.union([SimulatedChecker.controlAccount])
+        let lookUps = sound.reduce(0) { $0 + simulation.checker.lookUps[$1, default: 0] }
+        // A checker that has never worked gets one more, after the first two.
+        let controls = answeredBefore == 0 ? 2 : 1
+        #expect(lookUps == simulation.cluster.answered.count + controls)
         #expect(simulation.outcomes == [])
         #expect(simulation.timeline.findings == [])
+    }
+
+    @Test(
+        "however many accounts fail in a row, each is named, and the checker is not blamed",
+        arguments: [0, 5], [1, 8, 120])
+    func manyInARow(answeredBefore: Int, bucketSize: Int) {
+        var plan = plan(accounts: 120 + 40 + answeredBefore)
+        for place in 0..<120 {
+            plan.accounts[place].quirk = .crashesChecker
+            plan.accounts[place].addedAt = Double(place / bucketSize - 120)
+        }
+        for place in plan.accounts.indices.suffix(answeredBefore) { plan.accounts[place].addedAt = -200 }
+        plan.coolDownSeconds = 3600
+        let simulation = VolunteerSimulation(plan)
+        simulation.run { simulation.seconds > 240 }
+
+        #expect(simulation.cluster.answered.count == 40 + answeredBefore)
+        #expect(simulation.notices.count { if case .failsOn = $0 { true } else { false } } == 120)
+        #expect(!simulation.notices.contains { if case .resting = $0 { true } else { false } })
+        #expect(simulation.outcomes == [])
+        #expect(simulation.timeline.findings == [])
+    }
+
+    @Test("a checker that returns from an outage is not blamed for the failing accounts that it then meets")
+    func failingAfterOutage() {
+        var plan = plan(accounts: 5 + 60 + 20)
+        for place in 5..<85 { plan.accounts[place].addedAt = place < 65 ? 30 : 31 }
+        for place in 5..<65 { plan.accounts[place].quirk = .crashesChecker }
+        let simulation = VolunteerSimulation(plan)
+        simulation.checker.outage = 30..<70
+        simulation.run { simulation.seconds > 180 }
+        #expect(simulation.notices.contains(.resting(failures: 3, seconds: 15)))
+        #expect(simulation.cluster.answered.count == 25)
+    }
+
+    @Test("a new worker with a sound checker goes on, although it has failed on all of a short list")
+    func onlyFailing() {
+        var plan = plan(accounts: 3)
+        for place in 0..<3 { plan.accounts[place].quirk = .crashesChecker }
+        let simulation = VolunteerSimulation(plan)
+        simulation.run { simulation.seconds > 300 }
+        #expect(simulation.notices.contains { if case .failsOn = $0 { true } else { false } })
+        #expect(simulation.outcomes == [])
     }
 
     @Test("an idle volunteer soon asks only once an hour about an account that always fails")

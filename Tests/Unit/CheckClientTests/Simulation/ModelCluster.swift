@@ -14,17 +14,26 @@ final class ModelCluster {
         var accounts: [SimulatedAccount]
         /// The parts of unfinished lists, by their owners.
         var parts: [String: [[UserReference]]] = [:]
+        /// Its shard has no leader until then.
+        var lostUntil: Double = 0
     }
 
     static let longestLeaseSeconds = 1500.0
     private static let graceSeconds = 30.0
     private static let cap = 10
+    /// Leases in lost shards count towards the cap, so they must leave some room.
+    private static let mostLostLeases: Int = 3
 
     /// How far the node's clock is ahead.
     var clockOffset = 0.0
     private(set) var answered: Set<String> = []
     /// Users in all leases so far.
     private(set) var shown = 0
+
+    /// The accounts of the leases whose shards never return.
+    private(set) var lostForGood: Set<String> = []
+    /// Whether the next grant is in a shard that is lost for good before the answer arrives.
+    var losesNextGrant: Bool = false
 
     private let plan: VolunteerPlan
     private let timeline: Timeline
@@ -48,6 +57,41 @@ final class ModelCluster {
         endLeases { _ in true }
     }
 
+    /// The shard of the oldest lease that is not lost yet has no leader for so long. That time does not count against
+    /// the lease.
+    func loseShard(for seconds: Double = .infinity) {
+        guard leases.count(where: isLost) < Self.mostLostLeases, let place = leases.firstIndex(where: { !isLost($0) })
+        else { return }
+        loseShard(ofLeaseAt: place, for: seconds)
+    }
+
+    private func loseShard(ofLeaseAt place: Int, for seconds: Double) {
+        leases[place].lostUntil = timeline.now + seconds
+        leases[place].deadline += seconds
+        if seconds.isInfinite { lostForGood.formUnion(leases[place].accounts.map(\.name)) }
+    }
+
+    private func isLost(_ lease: OpenLease) -> Bool { timeline.now < lease.lostUntil }
+
+    /// Whether the node cannot answer this call, because it needs a lost shard.
+    func needsLostShard(_ call: VolunteerCall) -> Bool {
+        let lost = leases.filter(isLost).map(\.id)
+        return switch call {
+        case .register, .listServices: false
+        case .listLeases: !lost.isEmpty
+        case .lease(_, let key): grants[key]?.leases.contains(where: lost.contains) ?? false
+        case .showLease(let id), .renew(let id), .report(let id, _), .giveBack(let id): lost.contains(id)
+        }
+    }
+
+    /// When new work ends the wait of this request.
+    func nextWork(for request: LeaseRequest) -> Double {
+        let watched = waiting.lazy.filter {
+            request.watchOthers == true || $0.account.service == request.service ?? "dmcheck"
+        }
+        return watched.map(\.notBefore).filter { [timeline] in $0 > timeline.now }.min() ?? .infinity
+    }
+
     func answer(_ call: VolunteerCall) -> VolunteerAnswer {
         endLeases { $0.deadline + Self.graceSeconds < timeline.now }
         guard isRegistered || call == .register else { return Self.refusal("unauthenticated", 401) }
@@ -62,6 +106,9 @@ final class ModelCluster {
                 OfferedService(name: "followings", schema: "users", platform: platform),
             ])
         case .listLeases: return .leases(leases.map(described))
+        case .showLease(let id): return withLease(id) { .shown(described(leases[$0])) }
+        case .lease(let request, _) where request.watchOthers != nil && !plan.nodeWatchesOthers:
+            return Self.refusal("invalid-fields", 422)
         case .lease(let request, let key): return .granted(grant(request, key: key))
         case .renew(let id): return withLease(id, renew)
         case .report(let id, let report): return withLease(id) { .received(accept(report, at: $0)) }
@@ -94,11 +141,22 @@ final class ModelCluster {
         } else {
             let new = (0..<min(count, Self.cap - outstanding)).compactMap { _ in openLease(of: service, request) }
             if !new.isEmpty { grants[key] = (request, new) }
+            if !new.isEmpty, exchange(&losesNextGrant, with: false) {
+                loseShard(ofLeaseAt: leases.count - 1, for: .infinity)
+            }
         }
         let granted = leases.filter { grants[key]?.leases.contains($0.id) == true }
-        return Grant(
+        var grant = Grant(
             leases: granted.map(described), requested: count, cap: Self.cap, outstanding: outstanding,
-            retryAfterSeconds: granted.isEmpty ? 1 : nil)
+            retryAfterSeconds: nil)
+        guard granted.isEmpty else { return grant }
+
+        let isAtCap = outstanding >= Self.cap
+        grant.reason = isAtCap ? "cap" : "noWork"
+        grant.retryAfterSeconds = isAtCap ? 5 : plan.retrySeconds
+        let others = waiting.filter { $0.account.service != service && $0.notBefore <= timeline.now }
+        grant.servicesWithWork = others.first.map { [$0.account.service] }
+        return grant
     }
 
     private func openLease(of service: String, _ request: LeaseRequest) -> String? {

@@ -10,8 +10,8 @@ final class SimulatedChecker {
         var cost = 0
     }
 
-    /// Short, so that small lists have several.
-    private static let usersPerPage = 12
+    /// A program that has never worked gets this one as its control.
+    static let controlAccount: String = "X"
 
     /// Fails the runs with these numbers, counted from 1.
     var failingRuns: ClosedRange<Int>?
@@ -19,6 +19,8 @@ final class SimulatedChecker {
     var outage: Range<Double>?
     /// How often each account was in a run.
     private(set) var lookUps: [String: Int] = [:]
+    /// When the first page of each list was asked for, in seconds from the start, and with which size.
+    private(set) var readings: [String: [(seconds: Double, pageSize: Int)]] = [:]
     /// The accounts about which it has said something.
     private(set) var mentioned: Set<String> = []
     /// The accounts that the volunteer may give up, because the checker left them out, hung on them, or kept failing.
@@ -40,9 +42,13 @@ final class SimulatedChecker {
     func script(for run: String, on users: [UserReference], page: ListJob.Page?) -> Script {
         runs += 1
         let asked = users.compactMap { accounts[$0.screenName] }
-        for account in asked { lookUps[account.name, default: 0] += 1 }
+        for user in users { lookUps[user.screenName, default: 0] += 1 }
+        if let page, page.cursor == nil {
+            readings[asked[0].name, default: []].append((timeline.now - timeline.start, page.size))
+        }
         let isDown = outage?.contains(timeline.now - timeline.start) == true
         let fails = isDown || failingRuns?.contains(runs) == true || timeline.strikes(.checkerFails)
+        if users.first?.screenName == Self.controlAccount { return runControl(run, fails: fails) }
         return plan.kind.platform == nil
             ? runProgram(run, on: asked, fails: fails) : askPlatform(run, about: asked, page: page, fails: fails)
     }
@@ -79,13 +85,22 @@ final class SimulatedChecker {
         return script
     }
 
+    private func runControl(_ run: String, fails: Bool) -> Script {
+        guard !fails else { return Script(lines: [(0.2, .runEnded(run: run, failure: "exit status 1"))], cost: 1) }
+        let result =
+            plan.kind == .programForLists
+            ? CheckResult(screenName: Self.controlAccount, outcome: .skipped)
+            : CheckResult(screenName: Self.controlAccount, verdict: .dm)
+        return Script(lines: [(0.3, .found(run: run, result)), (0.2, .runEnded(run: run, failure: nil))], cost: 1)
+    }
+
     private func results(for account: SimulatedAccount) -> [CheckResult] {
         mentioned.insert(account.name)
         guard let follows = account.follows else {
             return [CheckResult(screenName: account.name, verdict: account.verdict)]
         }
-        return stride(from: 0, through: follows, by: Self.usersPerPage).map { first in
-            let end = first + Self.usersPerPage
+        return stride(from: 0, through: follows, by: plan.usersPerPage).map { first in
+            let end = first + plan.usersPerPage
             let part = ListPart(account.followed(first..<min(end, follows)), isLast: end > follows)
             return CheckResult(screenName: account.name, outcome: .listed, list: part)
         }
@@ -128,7 +143,7 @@ final class SimulatedChecker {
     private func entries(of page: ListJob.Page, of account: SimulatedAccount) -> Range<Int> {
         timeline.require(page.size > 0, "it asks for an empty page")
         let first = page.cursor.flatMap { Int($0) } ?? 0
-        return first..<min(first + min(page.size, Self.usersPerPage), account.follows ?? 0)
+        return first..<min(first + min(page.size, plan.usersPerPage), account.follows ?? 0)
     }
 
     /// `PersistentChecker` skips an account that makes a platform fail.
@@ -136,6 +151,7 @@ final class SimulatedChecker {
         guard account.quirk == nil else { return .skipped(run: run, screenName: account.name) }
         mentioned.insert(account.name)
         guard let follows = account.follows else { return .found(run: run, results(for: account)[0]) }
-        return .step(run: run, .account(id: String(account.number + 1), size: follows), of: account.name)
+        let size = account.isListShort ? 2 * follows + 10 : follows
+        return .step(run: run, .account(id: String(account.number + 1), size: size), of: account.name)
     }
 }

@@ -12,6 +12,8 @@ final class VolunteerAudit {
     /// FNV-1a over every effect and its time. A change that keeps the behaviour keeps this number.
     private(set) var fingerprint: UInt64 = 0xCBF2_9CE4_8422_2325
 
+    private(set) var calls: Int = 0
+
     private let configuration: VolunteerConfiguration
     private let timeline: Timeline
     private var lookUps: [(time: Double, count: Int)] = []
@@ -42,6 +44,7 @@ final class VolunteerAudit {
     }
 
     func note(_ call: VolunteerCall, mentioned: Set<String>) {
+        calls += 1
         recentCalls.removeAll { $0.time <= timeline.now - 1 }
         recentCalls.append((timeline.now, call))
         timeline.require(recentCalls.count <= Self.callsPerSecond, "it makes \(recentCalls.count) calls in a second")
@@ -96,6 +99,7 @@ final class VolunteerAudit {
         case .register: "register"
         case .listServices: "list services"
         case .listLeases: "list leases"
+        case .showLease(let lease): "show \(lease)"
         case .lease(let request, let key):
             "lease \(key) \(request.service ?? "") \(request.count ?? 0) \(request.maxUsers ?? 0) \(request.waitSeconds ?? 0)"
         case .renew(let lease): "renew \(lease)"

@@ -6,6 +6,7 @@ enum Fault: CaseIterable {
     case lostRequest, lostAnswer, lateAnswer, refusal, forgottenClient, stepOfNodeClock
     case checkerFails, checkerHangs, checkerOmits, rateLimit
     case sleep, crash, stop, stepOfOwnClock
+    case lostShard
 
     /// The most that it happens, in per cent of the calls, of the checker's runs, or of the intervals of ten seconds.
     fileprivate var highestPercent: Int {
@@ -41,6 +42,8 @@ struct SimulatedAccount {
     /// `nil` if its verdict is wanted.
     var follows: Int?
     var quirk: Quirk?
+    /// Whether its profile counts far more follows than its list has.
+    var isListShort: Bool = false
     /// When it is added, in seconds from the start. Earlier accounts are leased first, and in buckets of their own.
     var addedAt = 0.0
 
@@ -60,12 +63,18 @@ struct VolunteerPlan {
     var configuration: VolunteerConfiguration
     var accounts: [SimulatedAccount]
     var bucketSize = 180
+    /// Few by default, so that small lists have several pages.
+    var usersPerPage: Int = 12
     /// Whether a program reads all its users before it writes a result.
     var answersInBatches = false
     /// Whether a program goes on after an account on which it fails, and reports that at its end, as `http:` does.
     var failsAtEnd = false
     /// A node before 0.6.0 shows its clock only when a client registers.
     var nodeShowsClock = true
+    /// An older node refuses `watchOthers`.
+    var nodeWatchesOthers: Bool = true
+    /// The pause that the node asks for when it has no work. It grows with the crowd.
+    var retrySeconds: Double = 1
     /// Without a cool-down, as for a volunteer that is vouched for, it can get back at once what it gave back.
     var coolDownSeconds = 0.0
     var faultPercents: [Fault: Int] = [:]
@@ -101,11 +110,18 @@ struct VolunteerPlan {
         answersInBatches = random.happens(50)
         nodeShowsClock = random.happens(70)
         secondsOfFaults = random.seconds(30...300)
-        for fault in Fault.allCases where random.happens(50) {
+        for fault in Fault.allCases where fault != .lostShard && random.happens(50) {
             faultPercents[fault] = .random(in: 1...fault.highestPercent, using: &random)
         }
         chooseSettings(using: &random)
         failsAtEnd = !answersInBatches && random.happens(40)
+
+        // These are drawn last, so that the seeds that once failed keep their plans.
+        if random.happens(50) {
+            faultPercents[.lostShard] = .random(in: 1...Fault.lostShard.highestPercent, using: &random)
+        }
+        for place in accounts.indices { accounts[place].isListShort = random.happens(15) }
+        nodeWatchesOthers = random.happens(70)
     }
 
     private mutating func chooseSettings(using random: inout SplitMix64) {

@@ -23,6 +23,9 @@ final class VolunteerSimulation {
     /// lost must expire first.
     private static let secondsToFinish = 600.0
 
+    /// How long a node waits for a shard without a leader.
+    private static let secondsForLeader: ClosedRange<Double> = 8...8.1
+
     let timeline: Timeline
     let cluster: ModelCluster
     let checker: SimulatedChecker
@@ -58,7 +61,9 @@ final class VolunteerSimulation {
     func finish() {
         var open = plan.accounts.map(\.name)[...]
         run {
-            open = open.drop { cluster.answered.contains($0) || checker.excused.contains($0) }
+            open = open.drop {
+                cluster.answered.contains($0) || checker.excused.contains($0) || cluster.lostForGood.contains($0)
+            }
             return open.isEmpty || timeline.now > delayedUntil + Self.secondsToFinish
         }
         if timeline.findings.isEmpty { timeline.require(open.isEmpty, "\(open.first ?? "") has no answer") }
@@ -91,13 +96,14 @@ final class VolunteerSimulation {
         give(.start, to: started)
     }
 
-    private func restart() {
+    func restart() {
         process = nil
         timeline.after(1...10, start)
     }
 
     private func disturb() {
         if timeline.strikes(.stepOfNodeClock) { cluster.clockOffset += timeline.random.seconds(-3600...3600) }
+        if timeline.strikes(.lostShard) { loseShard() }
         if let process, timeline.now >= asleepUntil {
             if timeline.strikes(.sleep) {
                 asleepUntil = timeline.now + (timeline.random.happens(20) ? 30_000 : timeline.random.seconds(5...120))
@@ -109,6 +115,14 @@ final class VolunteerSimulation {
             }
         }
         if timeline.now < timeline.faultsEnd { timeline.after(0...20, disturb) }
+    }
+
+    /// With `--limit`, a volunteer waits for its last reports before it ends and is started again. So its shards return.
+    private func loseShard() {
+        if plan.configuration.limit == nil, timeline.random.happens(50) { return cluster.loseShard() }
+        let seconds = timeline.random.seconds(5...300)
+        cluster.loseShard(for: seconds)
+        allowDelay(seconds)
     }
 
     private func allowDelay(_ seconds: Double) {
@@ -183,19 +197,33 @@ final class VolunteerSimulation {
             return reply(ModelCluster.refusal(slug, status, retryAfter: 1), after: 0...0.05)
         }
 
+        func serve(mayWait: Bool) {
+            let noLeader = ModelCluster.refusal("unavailable", 503, retryAfter: 1)
+            if cluster.needsLostShard(call) { return reply(noLeader, after: Self.secondsForLeader) }
+            let answer = cluster.answer(call)
+            // A grant may be lost with its shard.
+            if cluster.needsLostShard(call) { return reply(silence, after: 0...15) }
+
+            if mayWait, let end = endOfWait(of: call, after: answer) {
+                return timeline.at(end) { if process === self.process { serve(mayWait: false) } }
+            }
+            if timeline.strikes(.lostAnswer) { return reply(silence, after: 0...15) }
+            let showsClock = plan.nodeShowsClock || call == .register
+            let latest: Double = timeline.strikes(.lateAnswer) ? 14 : 0.05
+            reply(answer, after: 0.01...latest, nodeTime: showsClock ? cluster.shownTime : nil)
+        }
         timeline.after(0.01...0.05) { [self] in
             if timeline.strikes(.forgottenClient) { cluster.forgetClient() }
-            let answer = cluster.answer(call)
-            if timeline.strikes(.lostAnswer) { return reply(silence, after: 0...15) }
-
-            var poll = 0.0
-            if case .lease(let request, _) = call, case .granted(let grant) = answer, grant.leases.isEmpty {
-                poll = Double(request.waitSeconds ?? 0)
-            }
-            let showsClock = plan.nodeShowsClock || call == .register
-            let latest = poll + (timeline.strikes(.lateAnswer) ? 14 : 0.05)
-            reply(answer, after: poll + 0.01...latest, nodeTime: showsClock ? cluster.shownTime + poll : nil)
+            serve(mayWait: true)
         }
+    }
+
+    /// `nil` if the node answers at once.
+    private func endOfWait(of call: VolunteerCall, after answer: VolunteerAnswer) -> Double? {
+        guard case .lease(let request, _) = call, case .granted(let grant) = answer, grant.reason == "noWork",
+            let seconds = request.waitSeconds, seconds > 0
+        else { return nil }
+        return min(timeline.now + Double(seconds), cluster.nextWork(for: request))
     }
 
     // MARK: The checker

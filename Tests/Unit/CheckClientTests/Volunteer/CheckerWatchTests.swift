@@ -64,7 +64,7 @@ struct CheckerWatchTests {
         world.answer(.leases([]))
         world.answer(world.grant(world.lease("a", users: 180)))
         for _ in 0..<20 {
-            world.endRun("a", failure: "exit status 2")
+            world.failRun("a", "exit status 2")
             world.pass(0.5)
         }
         world.answer(.givenBack)
@@ -144,8 +144,10 @@ struct CheckerWatchTests {
         var world = holding(100)
         world.check("a", 1)
         for pause in Array(repeating: 1.0, count: 21) + [15, 30, 60] {
-            world.endRun("a", failure: "exit status 1")
+            world.failRun("a", "exit status 1")
             world.pass(pause)
+            world.endRun("control", failure: "exit status 1")
+            world.grantNothing()
         }
         #expect(world.notices.contains(.resting(failures: 3, seconds: 15)))
         world.answer(.received(Receipt(accepted: 1, remaining: 99, state: "open")))
@@ -156,7 +158,10 @@ struct CheckerWatchTests {
         #expect(world.leaseRequests.isEmpty)
         world.pass(120)
         world.answer(world.grant(world.lease("b", users: 3)))
+        #expect(world.inChecker["control"]?.map(\.screenName) == ["a_0"])
+        world.check("control")
         #expect(world.begun.last == "b")
+        #expect(world.reports.isEmpty)
     }
 
     @Test("log lines among a checker's results cause a warning, but not for every line")

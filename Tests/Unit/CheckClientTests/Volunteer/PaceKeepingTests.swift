@@ -95,6 +95,7 @@ struct PaceKeepingTests {
                     OfferedService(name: service, schema: sizes.isEmpty ? "verdict" : "users", platform: "bluesky")
                 ])
             case .listLeases: answer = .leases([])
+            case .showLease: answer = VolunteerWorld.refusal("lease-gone", 410)
             case .renew: answer = .renewed(Renewal(deadline: now + 60))
             case .giveBack: answer = .givenBack
             case .lease(let request, _):

@@ -108,7 +108,7 @@ struct ReportingTests {
     func onlyCrashes() {
         var world = holding(3)
         for _ in 0..<4 {
-            world.endRun("a", failure: "exit status 127")
+            world.failRun("a", "exit status 127")
             world.pass(20)
         }
         world.grantNothing()

@@ -116,6 +116,12 @@ struct VolunteerWorld {
         give(.runEnded(run: lease, failure: failure))
     }
 
+    /// The checker's run for a lease fails, and so does a control that follows.
+    mutating func failRun(_ lease: String, _ failure: String) {
+        endRun(lease, failure: failure)
+        endRun("control", failure: failure)
+    }
+
     /// The reasons for waiting that the volunteer has shown.
     var waits: [VolunteerNotice.Wait] {
         notices.compactMap { if case .waiting(let wait, _) = $0 { wait } else { nil } }
@@ -152,7 +158,7 @@ struct VolunteerWorld {
 
 /// The kind of a call, without its details.
 enum CallKind {
-    case register, listServices, listLeases, lease, renew, report, giveBack
+    case register, listServices, listLeases, showLease, lease, renew, report, giveBack
 }
 
 extension VolunteerCall {
@@ -161,6 +167,7 @@ extension VolunteerCall {
         case .register: .register
         case .listServices: .listServices
         case .listLeases: .listLeases
+        case .showLease: .showLease
         case .lease: .lease
         case .renew: .renew
         case .report: .report
@@ -176,6 +183,7 @@ extension VolunteerAnswer {
         case .registered: .register
         case .services: .listServices
         case .leases: .listLeases
+        case .shown: .showLease
         case .granted: .lease
         case .renewed: .renew
         case .received: .report

@@ -15,6 +15,7 @@ struct CheckerHealth: Sendable {
     private(set) var restUntil = -Double.infinity
     /// Results since its last failure.
     private var results = 0
+    private(set) var control: ControlLookUp = ControlLookUp()
 
     /// Whether it has given any result since the program started.
     var hasWorked: Bool { workedAt.isFinite }
@@ -22,8 +23,11 @@ struct CheckerHealth: Sendable {
     /// Whether a program has failed since its last result.
     var hasJustFailed: Bool { !failedOn.isEmpty }
 
-    /// Whether a program has failed on too many accounts for them to be the cause.
-    var isAtFault: Bool { failedOn.count >= Limits.accountsBeforeBlame }
+    /// Whether a program fails for a cause of its own, and not because of the accounts.
+    var isAtFault: Bool { control.hasFailed && failedOn.count >= Limits.accountsBeforeBlame }
+
+    /// The pause before a lease's next run after a failure of a program.
+    var retrySeconds: Double { hasWorked && !control.hasPassed ? Limits.retrySeconds.usual : Limits.retrySeconds.short }
 
     /// The last failure of a program that has never worked, once it has failed on several accounts.
     var failureOfTrial: String? { hasWorked || failedOn.count < 2 ? nil : lastFailure }
@@ -41,17 +45,38 @@ struct CheckerHealth: Sendable {
         }
     }
 
-    mutating func succeeded(inRunOf start: Double) {
-        (failures, chargedFailures, failedOn) = (0, 0, [])
-        workedAt = max(workedAt, start)
+    /// - Parameter account: what a program has answered.
+    mutating func succeeded(inRunOf start: Double, on account: ControlLookUp.Account?) {
+        noteWorking(at: start)
+        control.noteResult(for: account)
         results += 1
     }
 
-    mutating func note(_ failure: String, on user: UserReference?) {
-        if let user, !isAtFault { failedOn.insert(user) }
+    private mutating func noteWorking(at time: Double) {
+        (failures, chargedFailures, failedOn) = (0, 0, [])
+        workedAt = max(workedAt, time)
+    }
+
+    mutating func note(_ failure: String, on account: ControlLookUp.Account?) {
         lastFailure = failure
         results = 0
+        guard let account else { return }
+
+        // A program that is at fault may recover while only failing accounts are left, so each failure needs a control.
+        guard failedOn.count < Limits.accountsBeforeBlame else { return control.request(after: account) }
+        let suspicious = hasWorked ? Limits.accountsBeforeControl.usual : Limits.accountsBeforeControl.onTrial
+        if failedOn.insert(account.user).inserted, failedOn.count == suspicious { control.request(after: account) }
     }
+
+    mutating func beginControl() { control.begin() }
+
+    /// The runs stay small, because more accounts that make it fail may follow.
+    mutating func passControl(inRunOf start: Double) {
+        noteWorking(at: start)
+        control.end(hasPassed: true)
+    }
+
+    mutating func failControl() { control.end(hasPassed: false) }
 
     mutating func failed() {
         failures += 1

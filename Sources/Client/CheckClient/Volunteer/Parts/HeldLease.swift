@@ -79,6 +79,9 @@ struct HeldLease: Sendable {
     private var releasing = false
     private var report = Retry()
     private var renewal = Retry()
+    /// Whether the cluster does not answer for this lease, as when its shard is lost. The lease keeps its results, and its
+    /// calls are repeated, but it must not use up what the other leases need.
+    private(set) var isCutOff: Bool = false
 
     /// - Parameter isResumed: whether this volunteer has asked for it before a restart.
     init(
@@ -289,16 +292,32 @@ extension HeldLease {
         for place in rows.indices { rows[place].isSaved = true }
     }
 
-    mutating func restore(_ saved: SavedLists, now: Double) {
+    /// - Parameter latestReading: when a second reading begins at the latest. The clock may have been set back.
+    mutating func restore(_ saved: SavedLists, latestReading: Double, now: Double) {
         let names = Set(waiting.map(\.screenName))
         let finished = Set(saved.rows.filter(\.isFinal).map(\.screenName))
         lists.merge(saved.progress.filter { names.contains($0.key) }) { _, saved in saved }
         for name in finished { lists[name] = nil }
+        for name in delayedLists(at: latestReading) { lists[name]?.position?.notBefore = latestReading }
         rows = saved.rows.filter { names.contains($0.screenName) }.map { Row(result: $0, since: now) }
         waiting.removeAll { finished.contains($0.screenName) }
     }
 
     mutating func setProgress(_ progress: ListProgress, of name: String) { lists[name] = progress }
+
+    /// Whether it has nothing to do until a second reading may begin.
+    func awaitsSecondReadings(now: Double) -> Bool { !isChecked && delayedLists(at: now).count == unchecked }
+
+    mutating func beginSecondReadingsEarly(now: Double) {
+        for name in delayedLists(at: now) {
+            lists[name]?.position?.notBefore = nil
+            lists[name]?.position?.isEarly = true
+        }
+    }
+
+    private func delayedLists(at time: Double) -> [String] {
+        lists.compactMap { name, list in list.position?.notBefore ?? time > time ? name : nil }
+    }
 
     /// A program reads an unfinished list from its beginning again.
     mutating func restartLists() { lists = lists.mapValues { ListProgress(nextPart: $0.nextPart) } }
@@ -336,6 +355,20 @@ extension HeldLease {
         lists[name] = nil
         beingChecked[name.lowercased()] = nil
         endedLists.insert(name.lowercased())
+    }
+}
+
+// MARK: Without an answer
+
+extension HeldLease {
+    /// Whether it is cut off, and gives the checker nothing more to do.
+    func isStranded(now: Double) -> Bool { isCutOff && (isChecked || now >= deadline) }
+
+    /// Brings ``isCutOff`` up to date. A late renewal does no harm before the deadline.
+    mutating func watchContact(in agenda: inout Agenda) {
+        let owesReport = unreported > 0 || isChecked
+        let isReportOverdue = owesReport && agenda.isDue(report.overdueAt)
+        isCutOff = isReportOverdue || agenda.isDue(renewal.overdueAt.map { max($0, deadline) })
     }
 }
 

@@ -12,6 +12,8 @@ struct HeldLeases: Sendable {
     private var lost: LostLeases = LostLeases()
     private var setAside: SetAsideUsers = SetAsideUsers()
     private var listing: Retry = Retry()
+    /// The questions about single saved leases, while the listing fails.
+    private var inquiries: [String: Retry] = [:]
     /// When to check whether other processes have abandoned their leases; `nil` if they hold none.
     private var checkOthersAt: Double?
     /// The node's clock minus the local clock, in seconds.
@@ -25,6 +27,11 @@ struct HeldLeases: Sendable {
     }
 
     var isEmpty: Bool { all.isEmpty }
+    /// Whether it holds a lease that is not cut off.
+    var hasReachable: Bool { all.contains { !$0.isCutOff } }
+
+    /// The leases that still count as work in hand.
+    func withoutStranded(now: Double) -> [HeldLease] { all.filter { !$0.isStranded(now: now) } }
 
     subscript(id: String) -> HeldLease? { all.first { $0.id == id } }
 
@@ -58,7 +65,9 @@ struct HeldLeases: Sendable {
             deadline: localTime(of: lease.deadline), now: now)
         prepare(&held)
         setAside.apply(to: &held, now: now)
-        if savesLists, let saved = configuration.saved.lists?[lease.id] { held.restore(saved, now: now) }
+        if let platform = configuration.platform, let saved = configuration.saved.lists?[lease.id] {
+            held.restore(saved, latestReading: now + platform.secondsBeforeSecondReading, now: now)
+        }
         all.append(held)
         own.insert(lease.id)
     }
@@ -96,11 +105,16 @@ struct HeldLeases: Sendable {
     /// It waits for the cluster's answers about other overdue leases, so that those lost together take one line.
     mutating func announceLosses(atOnce: Bool = false, in agenda: inout Agenda) {
         guard lost.leases > 0 else { return }
-        guard atOnce || !all.contains(where: { $0.deadline <= agenda.now || $0.isBeingRenewed }) else { return }
+        let mayLoseMore = all.contains { !$0.isCutOff && ($0.deadline <= agenda.now || $0.isBeingRenewed) }
+        guard atOnce || !mayLoseMore else { return }
         agenda.say(.leasesLost(exchange(&lost, with: LostLeases())))
     }
 
     // MARK: Renewals and reports
+
+    mutating func watchContact(in agenda: inout Agenda) {
+        for place in all.indices { all[place].watchContact(in: &agenda) }
+    }
 
     mutating func renew(in agenda: inout Agenda) {
         for place in all.indices { all[place].renewIfDue(in: &agenda) }
@@ -123,9 +137,29 @@ struct HeldLeases: Sendable {
 
     mutating func list(in agenda: inout Agenda) { listing.sendIfDue(.listLeases, in: &agenda) }
 
-    /// Lists the leases again when due, because other processes with this profile may have ended.
-    mutating func checkOthers(in agenda: inout Agenda) {
-        if agenda.isDue(checkOthersAt) { list(in: &agenda) }
+    /// Lists the leases again after a failure, and when other processes with this profile may have ended.
+    mutating func listAgainIfDue(in agenda: inout Agenda) {
+        if listing.hasFailed || agenda.isDue(checkOthersAt) { list(in: &agenda) }
+    }
+
+    func isListingStuck(in agenda: inout Agenda) -> Bool { listing.hasFailed && agenda.isDue(listing.overdueAt) }
+
+    /// Asks for each saved lease that no listing has shown yet. That needs only the lease's own shard.
+    mutating func askForSaved(in agenda: inout Agenda) {
+        guard own.count > all.count else { return }
+        for id in own.subtracting(all.map(\.id)).sorted() {
+            inquiries[id, default: Retry()].sendIfDue(.showLease(id), in: &agenda)
+        }
+    }
+
+    mutating func retryInquiry(about id: String, after error: ClientError, in agenda: inout Agenda) {
+        inquiries[id]?.retry(after: error, in: &agenda)
+    }
+
+    /// Forgets a saved lease, unless it has been resumed.
+    mutating func endInquiry(about id: String) {
+        inquiries[id] = nil
+        if self[id] == nil { own.remove(id) }
     }
 
     mutating func noteListing() { listing.succeeded() }
@@ -147,6 +181,15 @@ struct HeldLeases: Sendable {
         }.min()
         // Add jitter, so that one process renews the lease first and the others see that.
         checkOthersAt = next.map { now + ($0 - now) * agenda.random(in: 1...1.01) }
+    }
+
+    // MARK: Second readings
+
+    /// Keeps half of a service's cap for other work: the oldest leases beyond that stop waiting for their second readings.
+    /// Giving those lists back would not do, because the cool-down keeps them from this volunteer for an hour.
+    mutating func makeRoom(in service: String, cap: Int, now: Double) {
+        let resting = all.indices.filter { all[$0].service == service && all[$0].awaitsSecondReadings(now: now) }
+        for place in resting.dropLast(cap / 2) { all[place].beginSecondReadingsEarly(now: now) }
     }
 
     // MARK: Saved work

@@ -23,7 +23,7 @@ struct LeaseDemand {
         }
     }
 
-    private var active: [HeldLease] { leases.filter { !$0.hasOnlySuspects } }
+    private var active: [HeldLease] { leases.filter { !$0.hasOnlySuspects && !$0.isStranded(now: now) } }
 
     private func trial(of users: Int) -> Amount {
         (active.allSatisfy(\.isChecked) && leases.count < cap ? 1 : 0, users)
@@ -31,6 +31,7 @@ struct LeaseDemand {
 
     /// One for each worker that will soon have nothing to do.
     private var leasesForWorkers: Int {
+        let active = active
         let supplied = active.count {
             // A single list may take hours.
             !$0.waiting.isEmpty || $0.beingChecked.count > ($0.hasLists ? 0 : Limits.usersBeforeNextLease)
@@ -41,7 +42,7 @@ struct LeaseDemand {
 
     /// Nothing while the work in hand keeps the pace.
     private func amountForPace(of platform: PlatformTerms) -> Amount {
-        let verdicts = leases.reduce(0) { $1.hasLists ? $0 : $0 + $1.waiting.count }
+        let verdicts = leases.reduce(0) { $1.hasLists || $1.isCutOff ? $0 : $0 + $1.waiting.count }
         guard verdicts < CommonLimits.lookupsPerWindow else { return (0, nil) }
         // A service at its cap is asked all the same, since the answer turns to the next one.
         guard !configuration.isAlone else { return (1, nil) }
@@ -56,7 +57,7 @@ struct LeaseDemand {
         let perList = max(1, outlook.pagesPerList)
         let users = max(1, Int((rate * Limits.secondsPerLease - pages) / perList))
         // The first lease shows how long the lists are.
-        guard outlook.lists > 0 else { return (leases.contains { $0.hasLists && !$0.isChecked } ? 0 : 1, users) }
+        guard outlook.lists > 0 else { return (lists > 0 ? 0 : 1, users) }
 
         // One request for profiles serves several leases, which have four lists by default.
         let room = cap - leases.count { $0.service == service }
@@ -66,7 +67,7 @@ struct LeaseDemand {
     /// The lists that can be read now, and about how many pages they have left.
     private func readableLists(usersPerPage: Int) -> (lists: Int, pages: Double) {
         var (lists, knownPages, unknownLists) = (0, 0, 0)
-        for lease in leases where lease.hasLists {
+        for lease in leases where lease.hasLists && !lease.isCutOff {
             for user in lease.waiting + lease.beingChecked.values {
                 let list = lease.lists[user.screenName]
                 guard list?.position?.notBefore ?? now <= now else { continue }

@@ -18,6 +18,9 @@ struct ListProgress: Codable, Hashable, Sendable {
         var lacksSize: Bool?
         /// The first page is not read before this time, when the platform's cache has forgotten the last reading.
         var notBefore: Double?
+        /// Set if the second reading could not wait for that time. Its pages are one entry shorter, so that the cache
+        /// does not have them.
+        var isEarly: Bool?
         /// Set if the cluster wants it.
         var profile: AccountProfile?
     }

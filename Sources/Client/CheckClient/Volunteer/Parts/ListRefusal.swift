@@ -28,8 +28,8 @@ struct ListRefusal: Sendable {
         after grant: Grant, of service: String, among services: [String], holdsLists: Bool, in agenda: inout Agenda
     ) -> String? {
         guard reason != nil, !hasHeldVerdicts, grant.leases.isEmpty else { return nil }
-        // A longer pause means that users may be waiting, although this client gets none now.
-        guard grant.retryAfterSeconds ?? 0 <= Limits.idleRetrySeconds else {
+        // At a limit, users may be waiting, although this client gets none now.
+        guard grant.lacksWork else {
             if !holdsLists { announce(in: &agenda) }
             return nil
         }

@@ -4,12 +4,17 @@ struct Retry: Sendable {
     /// The earliest time for the next attempt.
     private var notBefore = -Double.infinity
     private var failures = 0
+    /// When the call has had no result for too long, counted from its first attempt; `nil` once it has one.
+    private(set) var overdueAt: Double?
+
+    var hasFailed: Bool { failures > 0 }
 
     /// When the call may be made; `nil` while it is under way.
     var readyAt: Double? { inFlight ? nil : notBefore }
 
     mutating func send(_ call: VolunteerCall, in agenda: inout Agenda) {
         inFlight = true
+        overdueAt = overdueAt ?? agenda.now + Limits.overdueSeconds
         agenda.call(call)
     }
 
@@ -20,6 +25,7 @@ struct Retry: Sendable {
     mutating func succeeded() {
         inFlight = false
         failures = 0
+        overdueAt = nil
     }
 
     /// Delays the next attempt by `seconds`.

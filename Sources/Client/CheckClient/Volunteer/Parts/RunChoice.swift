@@ -39,10 +39,20 @@ struct RunChoice {
     let available: Int
     let now: Double
 
+    /// Tells for a lease whether the unreported work is below a limit. The work of leases that are cut off counts only
+    /// against those, so that a lost shard stops no other.
+    private func room(below limit: Int, for size: (HeldLease) -> Int) -> (HeldLease) -> Bool {
+        let ofAll = leases.reduce(0) { $0 + size($1) }
+        let ofReachable = leases.reduce(0) { $1.isCutOff ? $0 : $0 + size($1) }
+        return { ($0.isCutOff ? ofAll : ofReachable) < limit }
+    }
+
     /// For a platform that takes one request at a time: the first users that wait.
     func firstRequest(to platform: PlatformTerms) -> RunPlan? {
-        guard available > 0, leases.reduce(0, { $0 + $1.backlog }) < Limits.unreportedResults,
-            let lease = leases.first(where: { !$0.waiting.isEmpty && now < $0.deadline }),
+        let hasRoom = room(below: Limits.unreportedResults, for: \.backlog)
+        let canKeepMore = leases.reduce(0) { $0 + $1.unreported } + platform.usersPerRequest <= Limits.paidResults
+        guard available > 0, canKeepMore,
+            let lease = leases.first(where: { !$0.waiting.isEmpty && now < $0.deadline && hasRoom($0) }),
             let user = lease.waiting.first
         else { return nil }
         guard let service = lease.listService else {
@@ -58,11 +68,9 @@ struct RunChoice {
 
     /// The longest of the lists that have begun, and of those that have not. Their pages are free.
     func longestLists(on platform: PlatformTerms, in agenda: inout Agenda) -> (begun: WaitingPage?, new: WaitingPage?) {
-        guard leases.reduce(0, { $1.hasLists ? $0 + $1.backlog : $0 }) < Limits.unreportedEntries else {
-            return (nil, nil)
-        }
+        let hasRoom = room(below: Limits.unreportedEntries) { $0.hasLists ? $0.backlog : 0 }
         var (begun, new): (WaitingPage?, WaitingPage?)
-        for lease in leases where lease.hasLists && now < lease.deadline {
+        for lease in leases where lease.hasLists && now < lease.deadline && hasRoom(lease) {
             for user in lease.waiting {
                 guard let list = lease.lists[user.screenName], let position = list.position,
                     agenda.isDue(position.notBefore ?? now)
@@ -70,7 +78,8 @@ struct RunChoice {
                 let isNew = position.cursor == nil
                 guard list.remaining > (isNew ? new : begun)?.remaining ?? -1 else { continue }
 
-                let plan = RunPlan(pageAt: position, size: platform.usersPerPage, of: user, in: lease.id, charge: 0)
+                let size = platform.usersPerPage - (position.isEarly == true ? 1 : 0)
+                let plan = RunPlan(pageAt: position, size: size, of: user, in: lease.id, charge: 0)
                 let page = WaitingPage(plan: plan, remaining: list.remaining)
                 if isNew { new = page } else { begun = page }
             }
@@ -82,11 +91,11 @@ struct RunChoice {
     func profiles(on platform: PlatformTerms, isAlone: Bool, mustBeFull: Bool) -> RunPlan? {
         let size = min(platform.usersPerRequest, available)
         guard size > 0 else { return nil }
-        let underWay = leases.reduce(0) { $1.hasLists ? $0 : $0 + $1.beingChecked.count + $1.backlog }
-        let takesVerdicts = underWay + size <= (isAlone ? CommonLimits.lookupsPerWindow : Limits.verdictsUnderWay)
+        let mostUnderWay = isAlone ? CommonLimits.lookupsPerWindow : Limits.verdictsUnderWay
+        let hasRoom = room(below: mostUnderWay - size + 1) { $0.hasLists ? 0 : $0.beingChecked.count + $0.backlog }
 
         var batches: [(service: String, users: [(lease: String, user: UserReference)])] = []
-        for lease in leases where now < lease.deadline && (takesVerdicts || lease.hasLists) {
+        for lease in leases where now < lease.deadline && (lease.hasLists || hasRoom(lease)) {
             let index = batches.firstIndex { $0.service == lease.service } ?? batches.count
             for user in lease.waiting where lease.lists[user.screenName]?.position == nil {
                 if index == batches.count { batches.append((lease.service, [])) }

@@ -62,9 +62,18 @@ struct RunSchedule: Sendable {
     private func nextOfProgram(from choice: RunChoice, in agenda: inout Agenda) -> RunPlan? {
         guard runs.count < configuration.workers else { return nil }
         let now = agenda.now
+        if let control = checker.control.due, runs[ControlLookUp.run] == nil {
+            guard choice.available > 0, agenda.isDue(max(checker.restUntil, window.nextMoment(now: now))) else {
+                return nil
+            }
+            return RunPlan([(ControlLookUp.run, control.user)])
+        }
+
         // After a failure, only a user that has not failed yet can show whether the checker works.
         let order = choice.leases.sorted { checker.hasJustFailed && !$0.hasOnlySuspects && $1.hasOnlySuspects }
         for lease in order where now < lease.deadline && runs[lease.id] == nil {
+            // Lists that cannot be reported would soon pause all runs.
+            guard !lease.isCutOff || !lease.hasLists else { continue }
             guard let start = lease.nextRun(of: checker), agenda.isDue(max(start, checker.restUntil)) else { continue }
             let wanted = min(lease.sizeOfNextRun, checker.largestRun, choice.available)
             let count = min(wanted, window.available(now: now))
@@ -121,6 +130,10 @@ struct RunSchedule: Sendable {
         runs[name] = Run(
             users: plan.users, leases: leases, pageCharge: plan.page == nil ? nil : plan.charge, startedAt: now,
             earlierFailures: checker.failures)
+        if name == ControlLookUp.run {
+            checker.beginControl()
+            runs[name]?.cancelAt = now + Limits.controlSeconds
+        }
 
         switch kind {
         case .program: window.take(plan.charge, now: now)
@@ -180,8 +193,18 @@ struct RunSchedule: Sendable {
     /// Runs that fail together count as one failure.
     func isFirstToFail(_ run: Run) -> Bool { checker.failures <= run.earlierFailures }
 
-    mutating func noteSuccess(of name: String, now: Double) { checker.succeeded(inRunOf: runs[name]?.startedAt ?? now) }
-    mutating func note(_ failure: String, on user: UserReference?) { checker.note(failure, on: user) }
+    mutating func noteSuccess(of name: String, on account: ControlLookUp.Account? = nil, now: Double) {
+        checker.succeeded(inRunOf: runs[name]?.startedAt ?? now, on: account)
+    }
+
+    mutating func takeControlResult(_ result: CheckResult, now: Double) {
+        guard checker.control.isAnswered(by: result) else { return }
+        checker.passControl(inRunOf: runs[ControlLookUp.run]?.startedAt ?? now)
+        noteLastResult(for: ControlLookUp.run, now: now)
+    }
+
+    mutating func failControl() { checker.failControl() }
+    mutating func note(_ failure: String, on account: ControlLookUp.Account?) { checker.note(failure, on: account) }
     mutating func noteChargedFailure() { checker.noteChargedFailure() }
     mutating func backOff(now: Double) { checker.backOff(now: now) }
     mutating func rest(_ seconds: Double, now: Double) { checker.rest(seconds, now: now) }

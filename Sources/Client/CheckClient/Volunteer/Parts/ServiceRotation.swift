@@ -1,13 +1,18 @@
 import Values
 
 /// The services that a volunteer works for. It asks them for leases in turn.
+///
+/// Once a whole round has found no work, the volunteer is idle. It then waits in long polls, each for one service, which
+/// the node also ends for new work in another.
 struct ServiceRotation: Sendable {
     private let configuration: VolunteerConfiguration
     /// The first one is asked next. It is empty only until the cluster has first listed its services.
     private(set) var names: [String]
     private var listing: Retry = Retry()
-    /// The retry delays of the latest consecutive answers that granted no lease.
-    private var pauses: [Double] = []
+    /// The answers of this round, none of which has granted a lease.
+    private var round: [(pause: Double, lacksWork: Bool)] = []
+    /// How long the next poll waits; `nil` unless the volunteer is idle.
+    private(set) var idleSeconds: Int?
     /// The services that the volunteer cannot work for, and has already told its user about.
     private var leftOut: Set<String> = []
     /// The directions that the cluster has listed, by service. A lease from an older node has none.
@@ -30,14 +35,58 @@ struct ServiceRotation: Sendable {
         configuration.direction(of: lease.service, stated: lease.direction ?? directions[lease.service])
     }
 
-    /// Turns to the next service. If no service had work, returns the longest retry delay.
-    mutating func advance(wasGranted: Bool, pause: Double) -> Double? {
-        if !names.isEmpty { names.append(names.removeFirst()) }
-        pauses = wasGranted ? [] : pauses + [pause]
-        guard pauses.count >= names.count else { return nil }
-        defer { pauses = [] }
-        return pauses.max()
+    /// Whether all services but the next have just been without work.
+    var isAtEndOfEmptyRound: Bool { round.count + 1 >= names.count && round.allSatisfy(\.lacksWork) }
+
+    mutating func advanceAfterGrant() {
+        rotate()
+        round = []
+        idleSeconds = nil
     }
+
+    /// Turns to the next service after an empty answer. If none is left to ask now, returns the pause before the next request.
+    ///
+    /// - Parameters:
+    ///   - pause: what this answer asks for.
+    ///   - mayIdle: whether the volunteer has nothing else to do.
+    mutating func advance(after grant: Grant, wait: LeaseRequests.Wait, pause: Double, mayIdle: Bool) -> Double? {
+        rotate()
+        round.append((pause, grant.lacksWork))
+        let isIdle = mayIdle && round.allSatisfy(\.lacksWork)
+        idleSeconds = nil
+
+        switch wait {
+        case .whole(let seconds) where grant.lacksWork:
+            turn(toFirstOf: grant.servicesWithWork)
+            round = []
+            if mayIdle { idleSeconds = min(2 * seconds, Limits.idlePollSeconds.longest) }
+            return 0
+        case .cutShort(wasWatching: true) where isIdle:
+            idleSeconds = Limits.idlePollSeconds.first
+            // The round limits the requests if the work is of no use, as during a cool-down.
+            if turn(toFirstOf: grant.servicesWithWork), round.count <= names.count { return nil }
+            return max(endRound(), Limits.falseAlarmPauseSeconds)
+        case .none, .cutShort, .whole:
+            guard round.count >= names.count else { return nil }
+            if isIdle { idleSeconds = Limits.idlePollSeconds.first }
+            return endRound()
+        }
+    }
+
+    private mutating func rotate() {
+        if !names.isEmpty { names.append(names.removeFirst()) }
+    }
+
+    /// Makes one of these services the next. Returns whether the volunteer works for any of them.
+    @discardableResult
+    private mutating func turn(toFirstOf services: [String]?) -> Bool {
+        guard let place = names.firstIndex(where: (services ?? []).contains) else { return false }
+        names.insert(names.remove(at: place), at: 0)
+        return true
+    }
+
+    /// Returns the longest pause that its answers have asked for.
+    private mutating func endRound() -> Double { exchange(&round, with: []).map(\.pause).max() ?? 0 }
 
     /// Drops a service that refuses leases, unless it is the only one. Returns whether another is left to ask.
     mutating func drop(_ name: String?) -> Bool {

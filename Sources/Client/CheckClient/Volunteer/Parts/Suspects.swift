@@ -2,7 +2,7 @@
 ///
 /// The users of a failed run are tried again in groups, and those of a failed group one by one. A failure alone does not
 /// show whether the user or the checker is at fault. Other users do: the user is to blame if the checker has answered one
-/// of them since, and the checker if it fails on many (``CheckerHealth/isAtFault``).
+/// of them since, and the checker if it also fails on a ``ControlLookUp``.
 struct Suspects: Sendable {
     /// The failures on one user.
     struct Record: Sendable {

@@ -21,7 +21,8 @@ struct WaitNotices: Sendable {
     /// They are announced again if they return.
     mutating func end(_ waits: VolunteerNotice.Wait...) { announced.subtract(waits) }
 
-    mutating func endAll() { announced = [] }
+    /// A grant ends every wait, except that for a report, whose shard may be lost.
+    mutating func endAfterGrant() { announced.formIntersection([.reporting]) }
 
     /// Says that a call has failed and will be repeated.
     mutating func announceRetry(
@@ -134,5 +135,13 @@ extension Grant {
         if let known = reason.flatMap(Reason.init) { return known }
         if outstanding >= cap { return .cap }
         return retryAfterSeconds ?? 0 > Limits.idleRetrySeconds ? .capability : .noWork
+    }
+
+    /// Whether it is empty for lack of work, and not because of a limit on this client.
+    var lacksWork: Bool {
+        switch emptyReason {
+        case .noWork, .paused: true
+        case .capability, .cap, .network: false
+        }
     }
 }

@@ -21,7 +21,10 @@ extension Volunteer {
         waits.end(.window, .dailyLimit)
 
         let users = plan.users.map { $0.user }
-        if let service = leases[plan.users[0].lease]?.listService {
+        let isControl = name == ControlLookUp.run
+        if let service = isControl
+            ? runs.checker.control.underWay?.listService : leases[plan.users[0].lease]?.listService
+        {
             agenda.emit(.list(run: name, ListJob(service: service, users: users, page: plan.page)))
         } else {
             agenda.emit(.check(run: name, users))
@@ -29,6 +32,9 @@ extension Volunteer {
     }
 
     mutating func take(_ found: CheckResult, for lease: String) {
+        guard lease != ControlLookUp.run else { return runs.takeControlResult(found, now: agenda.now) }
+
+        let asked = leases[lease]?.beingChecked[found.screenName.lowercased()].map { account(of: $0, in: lease) }
         var result = found
         if let profile = found.profile { result.profile = leases[lease]?.wanted(profile, of: found.screenName) }
         spending.keep(result, now: agenda.now)
@@ -39,11 +45,15 @@ extension Volunteer {
         case .refused(let notice): remark(notice, on: lease)
         case .taken(let isPaged):
             // A checker that always crashes in the middle of a list does not work.
-            if result.isFinal { runs.noteSuccess(of: lease, now: agenda.now) }
+            if result.isFinal { runs.noteSuccess(of: lease, on: asked, now: agenda.now) }
             // A list that is never begun costs no page.
             if result.list != nil, !isPaged { counters.outlook.lists += 1 }
             if leases[lease]?.beingChecked.isEmpty == true { runs.noteLastResult(for: lease, now: agenda.now) }
         }
+    }
+
+    private func account(of user: UserReference, in lease: String) -> ControlLookUp.Account {
+        ControlLookUp.Account(user: user, listService: leases[lease]?.listService)
     }
 
     mutating func remark(_ notice: VolunteerNotice, on lease: String) {
@@ -52,6 +62,17 @@ extension Volunteer {
 
     /// Cancels the runs of a lease, except those that another lease still waits for.
     mutating func cancelRuns(of lease: String) { runs.cancelRuns(of: lease, evenIfShared: isStopping, in: &agenda) }
+
+    /// Ends a program's run that is paused because its lease is cut off, if that keeps another lease waiting. Its
+    /// unfinished list is read again later.
+    mutating func freeWorker(from id: String) {
+        guard case .program = runs.kind, let run = runs[id], let lease = leases[id], lease.isInRun, lease.isCutOff,
+            pausesLists, leases.all.contains(where: { !$0.isCutOff && !$0.isChecked })
+        else { return }
+        let left = takeBackUsers(of: run, in: id)
+        leases.change(id) { $0.retry(left, first: true) }
+        cancelRuns(of: id)
+    }
 
     // MARK: The end of a run
 
@@ -64,6 +85,7 @@ extension Volunteer {
 
     private mutating func endProgramRun(of id: String, failure: String?) {
         guard let run = runs.end(id), !isStopping else { return }
+        guard id != ControlLookUp.run else { return endControl(failure: failure ?? "it gave no result") }
         guard let lease = leases[id], lease.isInRun else {
             if let failure { agenda.say(.checkerFailed(failure)) }
             return
@@ -77,6 +99,14 @@ extension Volunteer {
             for user in left { leases.change(id) { $0.setAside(user.screenName) } }
             agenda.say(.unanswered(users: left.count))
         }
+    }
+
+    private mutating func endControl(failure: String) {
+        guard let unanswered = runs.checker.control.underWay else { return }
+        counters.crashes += 1
+        runs.failControl()
+        agenda.say(.checkerFailed("\(failure), also on the control account \(unanswered.user.screenName)"))
+        if runs.isCheckerBroken(now: agenda.now) { stop(Self.brokenChecker(failure)) }
     }
 
     /// Returns the users that a program has not answered, in their order.
@@ -95,12 +125,13 @@ extension Volunteer {
         let record = leases.change(id) { $0.noteFailure(leaving: users, of: run, now: agenda.now) } ?? nil
         let isRepeated = record.map { $0.count > 1 } ?? false
         // Another failure on the same user says nothing new about the checker.
-        runs.note(failure, on: isRepeated ? nil : users.first)
+        let newlyFailed = isRepeated ? nil : users.first.map { account(of: $0, in: id) }
+        runs.note(failure, on: newlyFailed)
         if let record, isLastAttempt(record) {
             return blame(users[0], in: id, for: failure, isInDoubt: record.isInDoubt(runs.checker))
         }
 
-        let pause = runs.checker.hasWorked ? Limits.retrySeconds.usual : Limits.retrySeconds.onTrial
+        let pause = runs.checker.retrySeconds
         leases.change(id) { lease in
             lease.retry(users)
             lease.endRun(nextAt: agenda.now + pause)

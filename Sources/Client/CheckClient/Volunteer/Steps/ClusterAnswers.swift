@@ -8,14 +8,15 @@ extension Volunteer {
         case (.register, .registered): registered()
         case (.listServices, .services(let offered)): chooseServices(from: offered)
         case (.listLeases, .leases(let listed)): takeListing(listed)
+        case (.showLease, .shown(let lease)): takeSaved(lease)
         case (.lease, .granted(let grant)): take(grant)
         case (.renew(let lease), .renewed(let renewal)):
             let deadline = leases.localTime(of: renewal.deadline)
             leases.change(lease) { $0.noteRenewal(until: deadline, now: agenda.now) }
         case (.report(let lease, let report), .received(let receipt)): take(receipt, for: report, of: lease)
         case (.giveBack(let lease), .givenBack): end(lease)
-        case (.register, _), (.listServices, _), (.listLeases, _), (.lease, _), (.renew, _), (.report, _),
-            (.giveBack, _):
+        case (.register, _), (.listServices, _), (.listLeases, _), (.showLease, _), (.lease, _), (.renew, _),
+            (.report, _), (.giveBack, _):
             preconditionFailure("an answer fits its call")
         }
     }
@@ -34,12 +35,14 @@ extension Volunteer {
         case .listServices where error.isTransient:
             retry(call, after: error)
             waits.announceRetry(.listing, "cannot list the services yet", error, in: &agenda)
-        case .report where error.isTransient:
+        case .report(let lease, _) where error.isTransient:
             retry(call, after: error)
+            freeWorker(from: lease)
             waits.announceRetry(.reporting, "cannot report yet", error, in: &agenda)
         case _ where error.isTransient: retry(call, after: error)
         // An older node does not have this call.
         case .listServices: chooseServices(from: [])
+        case .showLease(let lease): leases.endInquiry(about: lease)
         case .renew(let lease) where error.kind == .conflict: leases.change(lease) { $0.stopRenewing() }
         case .report(let lease, let report) where error.isAboutBody && !report.results.isEmpty:
             agenda.say(.reportRefused(rows: report.results.count, error.cause))
@@ -54,6 +57,7 @@ extension Volunteer {
         case .register: registration.retry(after: error, in: &agenda)
         case .listServices: services.retryListing(after: error, in: &agenda)
         case .listLeases: leases.retryListing(after: error, in: &agenda)
+        case .showLease(let lease): leases.retryInquiry(about: lease, after: error, in: &agenda)
         case .lease: requests.retry(after: error, in: &agenda)
         case .renew(let lease): leases.change(lease) { $0.retryRenewal(after: error, in: &agenda) }
         case .report(let lease, _), .giveBack(let lease):
@@ -120,7 +124,7 @@ extension Volunteer {
         if receipt.rejected.count > Limits.shownRemarks {
             agenda.say(.moreRefused(rows: receipt.rejected.count - Limits.shownRemarks))
         }
-        waits.end(.reporting)
+        if !leases.all.contains(where: { $0.isCutOff && $0.id != lease }) { waits.end(.reporting) }
         agenda.say(.reported(accepted: max(0, receipt.accepted - unfinished), remaining: receipt.remaining))
 
         leases.change(lease) { $0.noteReceipt(rejecting: rejected) }

@@ -12,10 +12,29 @@ extension Volunteer {
         ).amount(hasCheckerWorked: runs.checker.hasWorked)
     }
 
-    private var affordableUsers: Int { spending.affordableUsers(beside: leases.all, now: agenda.now) }
+    private var affordableUsers: Int {
+        spending.affordableUsers(beside: leases.withoutStranded(now: agenda.now), now: agenda.now)
+    }
 
     /// Whether it works on several leases at once, and holds some. They end within seconds.
-    private var isBusy: Bool { runs.kind.isConcurrent && !leases.isEmpty }
+    private var isBusy: Bool { runs.kind.isConcurrent && leases.hasReachable }
+
+    /// Whether it may wait in long polls. The volunteer of `check` ends when it finds no work, so it need not.
+    private var mayIdle: Bool { !configuration.isAlone && !leases.hasReachable }
+
+    /// How long the next request may wait for work.
+    private var waitSeconds: Int {
+        let hasOthers = services.names.count > 1
+        if mayIdle, let seconds = services.idleSeconds {
+            let seesAllWork = !hasOthers || requests.mayWatchOthers(now: agenda.now)
+            return seesAllWork ? seconds : min(seconds, Limits.unwatchedPollSeconds)
+        }
+
+        // A wait would keep the volunteer from learning that only list tasks are waiting.
+        guard listRefusal.reason == nil, !isBusy else { return 0 }
+        guard hasOthers else { return Limits.leaseWaitSeconds }
+        return mayIdle && services.isAtEndOfEmptyRound ? Limits.idlePollSeconds.first : 0
+    }
 
     mutating func wantsLeases() -> Bool {
         guard requests.isDue(in: &agenda), agenda.isDue(runs.checker.restUntil) else { return false }
@@ -28,44 +47,55 @@ extension Volunteer {
             return waits.announceWait(for: runs.window, in: &agenda)
         }
 
-        // A long poll at one service would keep the volunteer from other services, or from learning that only list
-        // tasks are waiting.
-        let mayWait = services.names.count <= 1 && listRefusal.reason == nil && !isBusy
         let (count, users) = demand
-        var request = LeaseRequest(
-            service: services.next, count: count, waitSeconds: mayWait ? Limits.leaseWaitSeconds : 0)
+        var request = LeaseRequest(service: services.next, count: count, waitSeconds: waitSeconds)
         if requests.maySendNewFields(now: agenda.now) {
             request.leaseSeconds = configuration.leaseSeconds
             request.maxUsers = users
-            spending.fit(&request, isForLists: services.isNextForLists, beside: leases.all, now: agenda.now)
+            let inHand = leases.withoutStranded(now: agenda.now)
+            spending.fit(&request, isForLists: services.isNextForLists, beside: inHand, now: agenda.now)
         }
-        requests.send(request, in: &agenda)
+        if waitSeconds > 0, services.names.count > 1, requests.mayWatchOthers(now: agenda.now) {
+            request.watchOthers = true
+        }
+        requests.send(request, isIdlePoll: mayIdle && services.idleSeconds != nil, in: &agenda)
     }
 
     mutating func take(_ grant: Grant) {
         let service = requests.service ?? services.names.first ?? ""
+        let wait = requests.wait(endingAt: agenda.now)
+        if isWorking { isRegisteringAgain = false }
         requests.note(grant)
         waits.note(grant, of: service)
         stopIfOnlyListsWait(after: grant, of: service)
 
         let new = grant.leases.filter { leases[$0.id] == nil }
-        for lease in new { hold(lease) }
+        guard !new.isEmpty else { return takeEmpty(grant, of: service, after: wait) }
 
-        // The held leases may be the reason for an empty answer, so a busy volunteer asks again soon.
-        let asked = min(grant.retryAfterSeconds ?? 1, isBusy ? Limits.idleRetrySeconds : .infinity)
-        let pause = services.advance(wasGranted: !new.isEmpty, pause: asked)
-        if !new.isEmpty {
-            requests.pause(leases.pause(afterGrantOf: new.count), now: agenda.now)
-            waits.endAll()
-            agenda.say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
-        } else if let pause {
-            let isAtCap = grant.outstanding >= grant.cap
-            requests.pause(pause, untilLeaseEnds: isAtCap && runs.kind.isConcurrent, now: agenda.now)
-            if let failedTrial, grant.emptyReason == .noWork, !isStopping { stop(failedTrial) }
-            guard leases.isEmpty, !isStopping else { return }
-            waits.announceNoGrant(
-                grant, from: services.names, pause: pause, clockOffset: leases.clockOffset, in: &agenda)
+        for lease in new { hold(lease) }
+        services.advanceAfterGrant()
+        requests.pause(leases.pause(afterGrantOf: new.count), now: agenda.now)
+        waits.endAfterGrant()
+        agenda.say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
+    }
+
+    private mutating func takeEmpty(_ grant: Grant, of service: String, after wait: LeaseRequests.Wait) {
+        let isAtCap = grant.outstanding >= grant.cap
+        if isAtCap {
+            leases.makeRoom(in: service, cap: requests.cap, now: agenda.now)
+            if runs.kind.isConcurrent { requests.noteCap() }
         }
+
+        // The held leases may be the reason for a limit, so a busy volunteer asks again soon.
+        let longestPause = isBusy && !grant.lacksWork ? Limits.idleRetrySeconds : .infinity
+        let asked = min(grant.retryAfterSeconds ?? 1, longestPause)
+        guard let pause = services.advance(after: grant, wait: wait, pause: asked, mayIdle: mayIdle) else { return }
+        requests.pauseAfterRound(pause, now: agenda.now)
+
+        let isTrialOver = grant.emptyReason == .noWork && !runs.checker.control.isPending
+        if let failedTrial, isTrialOver, !isStopping { stop(failedTrial) }
+        guard leases.isEmpty, !isStopping else { return }
+        waits.announceNoGrant(grant, from: services.names, pause: pause, clockOffset: leases.clockOffset, in: &agenda)
     }
 
     mutating func leasingFailed(_ error: ClientError) {
@@ -104,9 +134,20 @@ extension Volunteer {
             for lease in leases.all where !live.contains(lease.id) && !lease.isReporting { lose(lease.id) }
             resume(listed)
             leases.forgetEnded()
-        case .working: resume(listed)
+        case .working:
+            resume(listed)
+            leases.forgetEnded()
         case .registering, .stopping, .finished: break
         }
+    }
+
+    /// Resumes a saved lease that was asked for by its id.
+    mutating func takeSaved(_ lease: Lease) {
+        if !isStopping, leases.isOwn(lease), leases[lease.id] == nil, services.names.contains(lease.service) {
+            hold(lease)
+            agenda.say(.resumed(leases: 1, users: lease.users.count))
+        }
+        leases.endInquiry(about: lease.id)
     }
 
     /// Resumes this process's own leases, and adopts leases past their deadline. A live process with the same profile

@@ -92,11 +92,15 @@ extension Volunteer {
             accountID: end.accountID, size: end.size, name: end.name, reading: ListProgress.Reading(isRepeated: true),
             hidden: end.hidden, profile: end.profile)
         second.position?.hidden?.beginSecondReading()
-        if let cache = configuration.platform?.cacheSeconds, cache > 0 {
-            second.position?.notBefore = agenda.now + Double(cache + 1)
+        if let platform = configuration.platform, platform.cacheSeconds > 0 {
+            second.position?.notBefore = agenda.now + platform.secondsBeforeSecondReading
         }
         leases.beginSecondReading(second, of: user.screenName, in: id)
     }
+}
+
+extension PlatformTerms {
+    var secondsBeforeSecondReading: Double { Double(cacheSeconds + 1) }
 }
 
 extension ListProgress.Position {

@@ -1,0 +1,93 @@
+import CheckClient
+import Testing
+
+@Suite("An idle volunteer asks seldom, and begins new work soon")
+struct IdleVolunteerTests {
+    @Test(
+        "it makes far less than one call a second",
+        arguments: [(SimulatedCheckerKind.programForVerdicts, true, 65), (.bluesky, true, 80), (.bluesky, false, 315)])
+    func I24_idleCalls(kind: SimulatedCheckerKind, nodeWatchesOthers: Bool, inTenMinutes: Int) {
+        var plan = VolunteerPlan(kind, verdicts: 0)
+        plan.nodeWatchesOthers = nodeWatchesOthers
+        let simulation = VolunteerSimulation(plan)
+        simulation.run { simulation.seconds > 600 }
+        #expect(simulation.audit.calls <= inTenMinutes)
+        #expect(simulation.outcomes == [])
+    }
+
+    @Test(
+        "work for any of its services is leased at once, also in a crowd, and at an older node after one short poll",
+        arguments: [(true, 1.0, 0.3), (true, 30, 0.3), (false, 1, 2.3)], [nil, 3] as [Int?])
+    func I24_newWork(node: (watchesOthers: Bool, retrySeconds: Double, delay: Double), follows: Int?) {
+        for arrival in stride(from: 0.7, to: 60, by: 5.3) {
+            var plan = VolunteerPlan(.bluesky, verdicts: 0)
+            plan.accounts = [SimulatedAccount(number: 0, follows: follows, addedAt: arrival)]
+            plan.nodeWatchesOthers = node.watchesOthers
+            plan.retrySeconds = node.retrySeconds
+            let simulation = VolunteerSimulation(plan)
+            simulation.run { simulation.cluster.shown > 0 || simulation.seconds > 120 }
+            #expect(simulation.seconds - arrival < node.delay, "work that arrives after \(arrival) s")
+        }
+    }
+
+    /// A volunteer with two services, whose first long poll has waited its time.
+    private func idle() -> VolunteerWorld {
+        var world = VolunteerWorld()
+        world.volunteer = Volunteer(VolunteerConfiguration(keyPrefix: "run", seed: 1, platform: .bluesky))
+        world.give(.start)
+        world.answer(.registered)
+        world.answer(.services(["one", "two"].map { OfferedService(name: $0, platform: "bluesky") }))
+        world.answer(.leases([]))
+        world.answer(noWork(retryAfter: 1))
+        world.pass(1)
+        world.answer(noWork(retryAfter: 1))
+        return world
+    }
+
+    private func noWork(retryAfter: Double, butIn others: [String]? = nil) -> VolunteerAnswer {
+        var grant = Grant(leases: [], requested: 1, cap: 10, outstanding: 0, retryAfterSeconds: retryAfter)
+        grant.reason = "noWork"
+        grant.servicesWithWork = others
+        return .granted(grant)
+    }
+
+    @Test("it obeys the pause of a poll that the work of others has ended", arguments: [(1.0, 1.5), (20, 20)])
+    func falseAlarm(retryAfter: Double, pause: Double) {
+        var world = idle()
+        world.answer(noWork(retryAfter: retryAfter, butIn: ["foreign"]))
+        world.pass(pause - 0.1)
+        #expect(world.leaseRequests.isEmpty)
+        world.pass(0.2)
+        #expect(world.leaseRequests.map(\.request.waitSeconds) == [1])
+    }
+
+    @Test("work that it cannot get does not keep it asking")
+    func uselessWork() {
+        var world = idle()
+        var requests = 0
+        while let service = world.leaseRequests.first?.request.service, requests < 100 {
+            requests += 1
+            world.answer(noWork(retryAfter: 1, butIn: [service == "one" ? "two" : "one"]))
+        }
+        #expect(requests == 3)
+    }
+
+    @Test("a volunteer that holds a lease obeys the pause too")
+    func busy() {
+        var world = idle()
+        world.answer(world.grant(world.lease("a", users: 1)))
+        for _ in 1...2 { world.answer(noWork(retryAfter: 20)) }
+        world.pass(19)
+        #expect(world.leaseRequests.isEmpty)
+        world.pass(1)
+        #expect(world.leaseRequests.count == 1)
+    }
+
+    @Test("a stop does not wait for its poll")
+    func stop() {
+        var world = idle()
+        #expect(world.leaseRequests.count == 1)
+        world.give(.stop)
+        #expect(world.outcome == .stopped)
+    }
+}
