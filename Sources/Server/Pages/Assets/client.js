@@ -164,8 +164,8 @@ export class Client {
   #explainWait(answers) {
     const coolDownEnd = Math.min(...answers.filter(answer => answer.coolDownUntil).map(answer => Date.parse(answer.coolDownUntil)));
     if (answers.some(answer => answer.reason === "network")) {
-      this.page.onStatus("waiting", "Your network has taken too many accounts without reporting them, so it gets no work for up to an hour. "
-        + "Leave this tab open, or ask the organisers to raise unreportedUsersPerSource.");
+      this.page.onStatus("waiting", "Your network holds as many unreported accounts as it may. This tab gets work when others there report theirs. "
+        + "Leave it open. If this lasts for minutes, ask the organisers to raise unreportedUsersPerSource.");
     } else if (coolDownEnd < Infinity) {
       this.page.onStatus("waiting", `This tab has given the remaining accounts back, and a cool-down keeps it from them until ${clockTime(coolDownEnd)}. `
         + "Leave it open, or ask the organisers to vouch for you.");

@@ -15,6 +15,8 @@ final class Shards {
     private(set) var logs: [ShardID: [[UInt8]]] = [:]
     private(set) var outcomes: [ShardID: [Outcome]] = [:]
     var summaries: [ShardID: ShardSummary] = [:]
+    /// How many refusals in a row have left a preview that still promises the client work.
+    var vainPreviews: [ClientID: [ShardID: Int]] = [:]
     var now = Timestamp(milliseconds: 1_700_000_000_000)
     private(set) var clocks = ClockHistory()
     var random: SplitMix64

@@ -85,8 +85,8 @@ struct WaitNotices: Sendable {
             announceOwnLimit(pause, in: &agenda)
         } else if reasons.contains(.network) {
             let text =
-                "clients in this network have taken too many users without reporting them, so it gets no work for up "
-                + "to an hour; leave it running, or ask the operator to raise the setting unreportedUsersPerSource"
+                "clients in this network hold as many unreported users as it may, so work comes when they report; if "
+                + "this lasts for minutes, ask the operator to raise the setting unreportedUsersPerSource"
             announce(.network, text, in: &agenda)
         } else {
             announce(.work, lackOfWork(after: grant, in: services), in: &agenda)
