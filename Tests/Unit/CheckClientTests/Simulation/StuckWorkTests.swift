@@ -40,7 +40,10 @@ struct StuckWorkTests {
         plan.usersPerPage = kind == .bluesky ? 100 : 12
         let simulation = VolunteerSimulation(plan)
         let start = simulation.timeline.start
-        for _ in 0..<(kind == .bluesky ? 1 : 2) { simulation.timeline.at(start + 1) { simulation.cluster.loseShard() } }
+        // A program's worker may hold two leases.
+        for seconds in kind.platform == nil ? [1.0, 12] : [1] {
+            simulation.timeline.at(start + seconds) { simulation.cluster.loseShard() }
+        }
         if restarts { simulation.timeline.at(start + 3, simulation.restart) }
         finishOthers(simulation, of: plan, within: 180)
         #expect(simulation.cluster.shown == plan.accounts.count, "no other lease has expired")
