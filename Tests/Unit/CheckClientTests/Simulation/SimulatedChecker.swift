@@ -151,7 +151,7 @@ final class SimulatedChecker {
         guard account.quirk == nil else { return .skipped(run: run, screenName: account.name) }
         mentioned.insert(account.name)
         guard let follows = account.follows else { return .found(run: run, results(for: account)[0]) }
-        let size = account.isListShort ? 2 * follows + 10 : follows
+        let size = account.isListShort ? follows + 20 : follows
         return .step(run: run, .account(id: String(account.number + 1), size: size), of: account.name)
     }
 }

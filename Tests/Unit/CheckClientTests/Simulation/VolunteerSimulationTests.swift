@@ -9,7 +9,7 @@ struct VolunteerSimulationTests {
 
     @Test("it keeps its limits, wakes in time, and ends its work under every fault")
     func faults() throws {
-        try Seeds.each(isOptimised ? 30 : 2, from: 1, failedOnce: [16, 50, 1056, 1173]) { seed in
+        try Seeds.each(isOptimised ? 30 : 2, from: 1, failedOnce: [16, 50, 223, 246, 1056, 1173]) { seed in
             var struck: Set<Fault> = []
             var fingerprint: UInt64 = 0
             for number in Seeds.block(seed, of: Self.runsPerSeed) {

@@ -63,12 +63,14 @@ extension Volunteer {
     /// Cancels the runs of a lease, except those that another lease still waits for.
     mutating func cancelRuns(of lease: String) { runs.cancelRuns(of: lease, evenIfShared: isStopping, in: &agenda) }
 
-    /// Ends a program's run that is paused because its lease is cut off, if that keeps another lease waiting. Its
-    /// unfinished list is read again later.
+    /// Ends a program's run for a stranded lease, if another lease or a limit waits for that. The run may be paused or
+    /// hang, and such a lease never reaches its time limit. Its users are tried again if the cluster answers.
     mutating func freeWorker(from id: String) {
-        guard case .program = runs.kind, let run = runs[id], let lease = leases[id], lease.isInRun, lease.isCutOff,
-            pausesLists, leases.all.contains(where: { !$0.isCutOff && !$0.isChecked })
-        else { return }
+        guard case .program = runs.kind, let run = runs[id], let lease = leases[id] else { return }
+        let isAwaited =
+            leases.all.contains { !$0.isCutOff && !$0.isChecked } || spending.available(now: agenda.now) == 0
+        guard lease.isInRun, lease.isStranded(now: agenda.now), isAwaited else { return }
+
         let left = takeBackUsers(of: run, in: id)
         leases.change(id) { $0.retry(left, first: true) }
         cancelRuns(of: id)

@@ -39,6 +39,9 @@ extension Volunteer {
             retry(call, after: error)
             freeWorker(from: lease)
             waits.announceRetry(.reporting, "cannot report yet", error, in: &agenda)
+        case .renew(let lease) where error.isTransient:
+            retry(call, after: error)
+            freeWorker(from: lease)
         case _ where error.isTransient: retry(call, after: error)
         // An older node does not have this call.
         case .listServices: chooseServices(from: [])
