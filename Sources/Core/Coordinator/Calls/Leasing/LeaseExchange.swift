@@ -170,8 +170,7 @@ struct LeaseExchange: Operation {
         if search.isEmpty || turn == .refused {
             check(thenReserves: false, in: &node)
         } else if isKnown, budget.room > 0 || order.count == 1 {
-            let bucketSize: Int = node.registry.service(order.service)?.settings.bucketSize ?? 1
-            preview(wanting: bucketSize, knowsClient: hasOpenedSlots, in: &node)
+            preview(wanting: order.bucketSize(in: node), knowsClient: hasOpenedSlots, in: &node)
         } else {
             // Network usage is logged, so an unknown caller is authenticated first. A request for several leases asks
             // the home shard for its maximum size, so that it reserves no more of the budget than needed.
@@ -229,7 +228,7 @@ struct LeaseExchange: Operation {
     private func preview(_ place: ShardLane, _ next: Continuation, in node: inout NodeContext) {
         let ask = SlotAsk(
             slot: SlotID(rawValue: 0), lease: LeaseID(shard: place.shard, secret: 0), lane: place.lane,
-            allowance: node.registry.service(order.service)?.settings.bucketSize ?? 1)
+            allowance: order.bucketSize(in: node))
         node.leasing.preview(grantOrder(for: ask, in: node), next)
     }
 
@@ -436,7 +435,7 @@ struct LeaseExchange: Operation {
             return leave(with: .failure(busy), in: &node)
         }
         guard reachedLimit == nil, !poll.isOver(at: node.now.monotonic, isDraining: node.isDraining),
-            !order.watchesOthers || otherServicesWithWork(in: node).isEmpty,
+            !order.watchesOthers || order.otherServicesWithWork(in: node).isEmpty,
             node.leasing.wait(for: order.service, triedIn: poll.triedRound)
         else {
             if poll.hasWaited { passWakingOn(in: &node) }
@@ -458,14 +457,6 @@ struct LeaseExchange: Operation {
 
     private var isVouched: Bool { homeAnswer?.isVouched ?? false }
 
-    /// Most clients cannot check a service that has its own checker. One that watches knows its services.
-    private func otherServicesWithWork(in node: NodeContext) -> [ServiceName] {
-        let others = node.registry.services.filter {
-            $0.name != order.service && $0.state == .active && (!$0.settings.ownChecker || order.watchesOthers)
-        }
-        return others.map(\.name).filter { ShardSearch(for: $0).mayFindMore(by: node.leasing) }
-    }
-
     private mutating func becameDue(in node: inout NodeContext) {
         guard case .waiting = phase, poll.isOver(at: node.now.monotonic, isDraining: node.isDraining) else { return }
         answerEmpty(in: &node)
@@ -485,7 +476,7 @@ struct LeaseExchange: Operation {
             retryAfterSeconds: reachedLimit?.retrySeconds ?? node.leasing.retrySeconds(of: client, in: crowd))
         answer.limit = reachedLimit?.limit
         if answer.outstanding == 0 { answer.coolDownEnd = search.coolDownEnd }
-        answer.servicesWithWork = otherServicesWithWork(in: node)
+        answer.servicesWithWork = order.otherServicesWithWork(in: node)
         leave(with: .success(answer), in: &node)
     }
 

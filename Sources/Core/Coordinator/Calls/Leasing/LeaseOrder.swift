@@ -31,6 +31,16 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<LeaseAnswer> {
         .client(caller) { LeaseExchange(client: $0, home: cluster.home(of: $0), secret: $1, order: self) }
     }
+
+    func bucketSize(in node: NodeContext) -> Int { node.registry.service(service)?.settings.bucketSize ?? 1 }
+
+    /// Most clients cannot check a service that has its own checker. One that watches knows its services.
+    func otherServicesWithWork(in node: NodeContext) -> [ServiceName] {
+        let others = node.registry.services.filter {
+            $0.name != service && $0.state == .active && (!$0.settings.ownChecker || watchesOthers)
+        }
+        return others.map(\.name).filter { ShardSearch(for: $0).mayFindMore(by: node.leasing) }
+    }
 }
 
 /// The answer to a lease request.
