@@ -37,18 +37,11 @@ struct HeldLease: Sendable {
     private let takesCounts: Bool
     /// The folded names of the users whose profile the cluster wants.
     private let wantedProfiles: Set<String>
-    /// The time from grant to deadline when the volunteer took the lease.
-    private let length: Double
+    var term: LeaseTerm
     /// How long a checker may be silent. A lease that was asked to be short does not make it less.
     private var patience: Double
     /// Waiting rows at which a report is sent.
     private var rowsPerReport: Int = Limits.rowsPerReport
-    /// The deadline, by the volunteer's clock.
-    private(set) var deadline: Double
-    /// When to renew the lease.
-    private var renewAt: Double
-    /// A renewal would move the deadline.
-    private var renewable = true
     private var run = Run.none(notBefore: -.infinity)
     /// Users not handed to the checker yet, in the bucket's order.
     private(set) var waiting: ArraySlice<UserReference>
@@ -78,7 +71,6 @@ struct HeldLease: Sendable {
     /// Whether the next report gives back the remaining users.
     private var releasing = false
     private var report = Retry()
-    private var renewal = Retry()
     /// Whether the cluster does not answer for this lease, as when its shard is lost. The lease keeps its results, and its
     /// calls are repeated, but it must not use up what the other leases need.
     private(set) var isCutOff: Bool = false
@@ -100,12 +92,10 @@ struct HeldLease: Sendable {
         lists = lease.users.reduce(into: [:]) { lists, user in
             if let part = user.nextPart { lists[user.screenName] = ListProgress(nextPart: Int(part)) }
         }
-        length = max(0, lease.deadline.timeIntervalSince(lease.grantedAt))
-        patience = max(length, Limits.shortestSilenceSeconds)
+        term = LeaseTerm(
+            length: max(0, lease.deadline.timeIntervalSince(lease.grantedAt)), deadline: deadline, now: now)
+        patience = max(term.length, Limits.shortestSilenceSeconds)
         waiting = lease.users.map(\.reference)[...]
-        self.deadline = deadline
-        renewAt = now
-        extend(to: deadline, now: now)
 
         // If all its users were deleted, the next report ends the lease.
         releasing = lease.users.isEmpty
@@ -181,7 +171,7 @@ extension HeldLease {
 
     /// When to stop work on a lease that cannot be renewed: just before its deadline, in time to give back the rest.
     var endsAt: Double? {
-        renewable || isChecked ? nil : deadline - min(Limits.reportAgeSeconds, length / 10)
+        term.isRenewable || isChecked ? nil : deadline - min(Limits.reportAgeSeconds, term.length / 10)
     }
 
     /// When the run counts as hung: it gave a result and was then silent for a whole lease length. A run without
@@ -364,53 +354,22 @@ extension HeldLease {
     /// Whether it is cut off, and gives the checker nothing more to do.
     func isStranded(now: Double) -> Bool { isCutOff && (isChecked || now >= deadline) }
 
-    /// Brings ``isCutOff`` up to date. A late renewal does no harm before the deadline.
+    /// Brings ``isCutOff`` up to date.
     mutating func watchContact(in agenda: inout Agenda) {
         let owesReport = unreported > 0 || isChecked
         let isReportOverdue = owesReport && agenda.isDue(report.overdueAt)
-        isCutOff = isReportOverdue || agenda.isDue(renewal.overdueAt.map { max($0, deadline) })
+        isCutOff = isReportOverdue || agenda.isDue(term.overdueAt)
     }
 }
 
 // MARK: Renewing
 
 extension HeldLease {
-    var isBeingRenewed: Bool { renewal.inFlight }
+    var deadline: Double { term.deadline }
 
     /// Sending a long list, or any report to a busy cluster, may take longer than the lease.
     mutating func renewIfDue(in agenda: inout Agenda) {
-        let hasWorkLeft = !isChecked || !rows.isEmpty
-        guard renewable, hasWorkLeft, agenda.isDue(renewAt) else { return }
-        renewal.sendIfDue(.renew(lease: id), in: &agenda)
-    }
-
-    mutating func noteRenewal(until stated: Double, now: Double) {
-        // The node has just renewed the lease. If it still seems over, the clocks disagree: a node of an earlier
-        // release does not show that its clock was set back. Renewing it again would change nothing.
-        let renewed = stated > now + Limits.firstPauseSeconds ? stated : now + length
-        renewal.succeeded()
-        renewal.pause(Limits.firstPauseSeconds, now: now)
-        // The lease has reached its maximum duration, so further renewals are useless.
-        if renewed < deadline + 1, deadline > now { renewable = false }
-        extend(to: renewed, now: now)
-    }
-
-    mutating func stopRenewing() {
-        renewal.succeeded()
-        renewable = false
-    }
-
-    mutating func retryRenewal(after error: ClientError, in agenda: inout Agenda) {
-        renewal.retry(after: error, in: &agenda)
-    }
-
-    /// Sets the deadline, and schedules a renewal after two thirds of the remaining time. A short lease is renewed
-    /// after one third, so that it outlasts a minute without a node.
-    private mutating func extend(to deadline: Double, now: Double) {
-        // A node before 0.6.0 does not show that its clock was set forward.
-        self.deadline = min(deadline, now + max(length, Double(Limits.shortLeaseSeconds)))
-        let left: Double = max(0, self.deadline - now)
-        renewAt = now + left * (left < Double(2 * Limits.shortLeaseSeconds) ? 1 : 2) / 3
+        if !isChecked || !rows.isEmpty { term.renewIfDue(id, in: &agenda) }
     }
 }
 

@@ -105,7 +105,7 @@ struct HeldLeases: Sendable {
     /// It waits for the cluster's answers about other overdue leases, so that those lost together take one line.
     mutating func announceLosses(atOnce: Bool = false, in agenda: inout Agenda) {
         guard lost.leases > 0 else { return }
-        let mayLoseMore = all.contains { !$0.isCutOff && ($0.deadline <= agenda.now || $0.isBeingRenewed) }
+        let mayLoseMore = all.contains { !$0.isCutOff && ($0.deadline <= agenda.now || $0.term.isBeingRenewed) }
         guard atOnce || !mayLoseMore else { return }
         agenda.say(.leasesLost(exchange(&lost, with: LostLeases())))
     }

@@ -12,7 +12,7 @@ extension Volunteer {
         case (.lease, .granted(let grant)): take(grant)
         case (.renew(let lease), .renewed(let renewal)):
             let deadline = leases.localTime(of: renewal.deadline)
-            leases.change(lease) { $0.noteRenewal(until: deadline, now: agenda.now) }
+            leases.change(lease) { $0.term.noteRenewal(until: deadline, now: agenda.now) }
         case (.report(let lease, let report), .received(let receipt)): take(receipt, for: report, of: lease)
         case (.giveBack(let lease), .givenBack): end(lease)
         case (.register, _), (.listServices, _), (.listLeases, _), (.showLease, _), (.lease, _), (.renew, _),
@@ -46,7 +46,7 @@ extension Volunteer {
         // An older node does not have this call.
         case .listServices: chooseServices(from: [])
         case .showLease(let lease): leases.endInquiry(about: lease)
-        case .renew(let lease) where error.kind == .conflict: leases.change(lease) { $0.stopRenewing() }
+        case .renew(let lease) where error.kind == .conflict: leases.change(lease) { $0.term.stopRenewing() }
         case .report(let lease, let report) where error.isAboutBody && !report.results.isEmpty:
             agenda.say(.reportRefused(rows: report.results.count, error.cause))
             leases.change(lease) { $0.dropReport() }
@@ -62,7 +62,7 @@ extension Volunteer {
         case .listLeases: leases.retryListing(after: error, in: &agenda)
         case .showLease(let lease): leases.retryInquiry(about: lease, after: error, in: &agenda)
         case .lease: requests.retry(after: error, in: &agenda)
-        case .renew(let lease): leases.change(lease) { $0.retryRenewal(after: error, in: &agenda) }
+        case .renew(let lease): leases.change(lease) { $0.term.retryRenewal(after: error, in: &agenda) }
         case .report(let lease, _), .giveBack(let lease):
             leases.change(lease) { $0.retryReport(after: error, in: &agenda) }
         }
