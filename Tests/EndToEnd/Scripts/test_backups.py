@@ -62,6 +62,13 @@ def discover(node):
     wait_until(lambda: len(node.items("/v1/users?prefix=found")) == 15, "the users are discovered")
 
 
+def stop(node):
+    discover(node)
+    node.remember_state()
+    node.call("POST", "/v1/services/followings/stop", {})
+    wait_until(lambda: node.call("GET", "/v1/counts?service=followings")["discovery"]["stopped"] == 15, "the tasks are withdrawn")
+
+
 def revert(node):
     node.call("POST", f"/v1/clients/{PLAIN}/revert", {})
     node.await_revert(PLAIN)
@@ -110,6 +117,7 @@ CHANGES = {
     "POST /v1/services/{}/resume": [call("POST", "/v1/services/resting/resume")],
     "POST /v1/services/{}/revoke": [call("POST", "/v1/services/extra/revoke")],
     "POST /v1/services/{}/discover": [discover],
+    "POST /v1/services/{}/stop": [stop],
     "PATCH /v1/settings": [call("PATCH", "/v1/settings", {"enrollment": "invite", "publicTitle": "New"})],
     "POST /v1/users": [lambda node: node.add("more", "dmcheck")],
     "DELETE /v1/users/{}": [call("DELETE", "/v1/users/p1.example.org?block=true")],

@@ -211,10 +211,11 @@ struct ManualCommandTests {
 
     /// SQLite understands the query for DuckDB, once the files are tables of their names.
     private static let runQuery = """
-        import csv, sqlite3
-        database = sqlite3.connect(":memory:")
+        from csv import reader
+        from sqlite3 import connect
+        database = connect(":memory:")
         for name in "follows.csv", "accounts.csv":
-            headings, *rows = csv.reader(open(name))
+            headings, *rows = reader(open(name))
             database.execute(f"CREATE TABLE '{name}'({','.join(headings)})")
             database.executemany(f"INSERT INTO '{name}' VALUES({','.join('?' * len(headings))})", rows)
         for row in database.execute(open("query.sql").read()):
