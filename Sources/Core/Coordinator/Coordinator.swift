@@ -369,13 +369,15 @@ struct LeasingContext: Sendable {
     mutating func preview(_ order: GrantOrder, _ next: Continuation) {
         let ticket: Ticket = node.agenda.ticket(next)
         guard node.registry.stateVersion >= StateVersion.grantPreviews else {
-            return node.agenda.complete(ticket, with: .answer(.mayGrant(GrantPreview(hasWork: true))))
+            return node.agenda.complete(ticket, with: .answer(.mayGrant(GrantPreview(.usual))))
         }
         node.ask(.mayGrant(order), of: order.lease.shard, ticket: ticket)
     }
 
+    /// During an upgrade, the node cannot tell the vouched clients from the crowd, so it sends nobody away.
     mutating func retrySeconds(of client: ClientID, in crowd: RetrySchedule.Crowd) -> Int {
-        node.requests.retries.book(client, in: crowd, at: node.now.monotonic, random: node.agenda.entropy.word())
+        guard node.registry.stateVersion >= StateVersion.grantPreviews else { return 1 }
+        return node.requests.retries.book(client, in: crowd, at: node.now.monotonic, random: node.agenda.entropy.word())
     }
 
     // Overload: see `ClientLoad`. `takeTurn` returns whether the operation may go on at once, and otherwise replies.
@@ -394,8 +396,9 @@ struct LeasingContext: Sendable {
     mutating func wait(for service: ServiceName, triedIn round: UInt64) -> Bool {
         node.readiness.wait(current, for: service, triedIn: round)
     }
-    mutating func watchOthers(than service: ServiceName, isFirst: Bool) {
-        node.readiness.watchOthers(current, than: service, isFirst: isFirst)
+    func hasNewWork(in service: ServiceName, since: Duration) -> Bool { node.readiness.hasRisen(service, since: since) }
+    mutating func watchOthers(than service: ServiceName, since: Duration, isFirst: Bool) {
+        node.readiness.watchOthers(current, than: service, since: since, isFirst: isFirst)
     }
     mutating func stopWaiting(for service: ServiceName) -> Bool { node.readiness.stopWaiting(current, for: service) }
     mutating func wakeNextWaiter(_ service: ServiceName) { node.readiness.wake(1, for: service, in: &node.agenda) }

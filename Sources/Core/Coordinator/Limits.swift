@@ -56,6 +56,11 @@ package enum Limits {
     /// The retry delay of the others. With it, the most clients that a node takes send about 160 requests a second for each
     /// service. It is shorter than a connection may stay idle.
     static let crowdRetrySeconds: ClosedRange<Int> = 20...40
+    /// A long poll that watches other services is also ended by work that has come so long before it. Its client has heard of
+    /// older work in its last answer.
+    static let gapBetweenPolls: Duration = .seconds(1)
+    /// How long after its booked second a client still counts as one that returns early. A tab pauses for at least two seconds.
+    static let retryLatenessSeconds: Int64 = 3
     /// The shards that a lease request previews together, if the first has no work for its client.
     static let previewsAtOnce: Int = 64
     /// The retry delay when the cap is reached. It can be long, because the client knows when it ends a lease.

@@ -105,6 +105,10 @@ struct WaitingCrowdTests {
             #expect(try three.cluster.takeAnswer(to: request)?.get().servicesWithWork == [.dmcheck])
         }
         #expect(three.cluster.takeAnswer(to: plain) == nil)
+
+        let informed = try poll(1, watches: true)
+        try three.cluster.run(for: .seconds(5))
+        #expect(three.cluster.takeAnswer(to: informed) == nil, "old work is no news")
     }
 
     @Test("the uses of an invite cause little more than their entries, and each is still counted after a restart")

@@ -173,7 +173,7 @@ struct LeaseExchangeTests {
         test.script.onQuery = { query, shard in
             guard case .mayGrant = query else { return nil }
             return .mayGrant(
-                GrantPreview(hasWork: false, coolDownEnd: Timestamp(milliseconds: 9000 + Int64(shard.index))))
+                GrantPreview(.none, coolDownEnd: Timestamp(milliseconds: 9000 + Int64(shard.index))))
         }
         try test.announce(test.shards)
         test.script.forget()
@@ -193,7 +193,7 @@ struct LeaseExchangeTests {
         test.script.onQuery = { query, asked in
             switch query {
             case .mayLease: .mayLease(proven)
-            case .mayGrant(let order): .mayGrant(GrantPreview(hasWork: order.isProven && asked == shard))
+            case .mayGrant(let order): .mayGrant(GrantPreview(order.isProven && asked == shard ? .usual : .none))
             default: nil
             }
         }
@@ -204,6 +204,21 @@ struct LeaseExchangeTests {
             if case .reserve(let asked) = $0.command { asked.normalShards } else { nil }
         }
         #expect(named.map(\.first) == [shard])
+    }
+
+    @Test("users that the client has given back are asked for only if no shard has others", arguments: [false, true])
+    func givenBackUsersComeLast(hasOthers: Bool) throws {
+        let (test, shard) = try nodeWithWork()
+        test.script.onQuery = { query, asked in
+            guard case .mayGrant = query else { return nil }
+            return .mayGrant(GrantPreview(hasOthers && asked == shard ? .usual : .givenBack))
+        }
+        try test.announce(test.shards)
+        _ = try test.answer(to: test.order())
+        let named = test.script.exchange.compactMap {
+            if case .reserve(let asked) = $0.command { asked.normalShards } else { nil }
+        }
+        #expect(named.map { $0.sorted() } == [hasOthers ? [shard] : test.shards])
     }
 
     @Test("a refusal for the window is committed, so that it is counted")

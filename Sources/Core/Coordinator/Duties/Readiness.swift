@@ -25,7 +25,9 @@ struct Readiness: Sendable {
     /// The number of long polls over all services.
     private var waiters = 0
     /// Those of them that also end for work in another service, in the order in which they are told.
-    private var watchers: Deque<(operation: OperationID, service: ServiceName)> = []
+    private var watchers: Deque<(operation: OperationID, service: ServiceName, since: Duration)> = []
+    /// When each service's hints have last risen, on the monotonic clock.
+    private var risenAt: [ServiceName: Duration] = [:]
 
     init(shards: Int) {
         self.shards = shards
@@ -74,6 +76,7 @@ struct Readiness: Sendable {
     mutating func note(_ ready: [ShardSummary.Readiness], of shard: ShardID, in agenda: inout Agenda) {
         for (service, more) in store(ready, of: shard) {
             waiting[service, default: Waiters()].round += 1
+            risenAt[service] = agenda.now.monotonic
             wake(min(more, Limits.wakesAtOnce), for: service, in: &agenda)
             wakeWatchers(min(more, Limits.wakesAtOnce), for: service, in: &agenda)
         }
@@ -88,11 +91,14 @@ struct Readiness: Sendable {
         return true
     }
 
-    /// Lets a long poll that waits be woken for other services too.
+    func hasRisen(_ service: ServiceName, since: Duration) -> Bool { risenAt[service].map { $0 >= since } ?? false }
+
+    /// Lets a long poll that waits be woken for the work that other services have got `since` then.
     ///
     /// - Parameter isFirst: whether it is told before the others.
-    mutating func watchOthers(_ operation: OperationID, than service: ServiceName, isFirst: Bool) {
-        if isFirst { watchers.prepend((operation, service)) } else { watchers.append((operation, service)) }
+    mutating func watchOthers(_ operation: OperationID, than service: ServiceName, since: Duration, isFirst: Bool) {
+        let watcher = (operation, service, since)
+        if isFirst { watchers.prepend(watcher) } else { watchers.append(watcher) }
     }
 
     /// Runs once in each ``Limits/announcementInterval``. The watchers that were told of some work may be unable to do it, so
@@ -105,7 +111,8 @@ struct Readiness: Sendable {
     }
 
     private mutating func wakeWatchers(_ count: Int, for service: ServiceName, in agenda: inout Agenda) {
-        for watcher in Array(watchers.lazy.filter { $0.service != service }.prefix(count)) {
+        guard let risen = risenAt[service] else { return }
+        for watcher in Array(watchers.lazy.filter { $0.service != service && $0.since <= risen }.prefix(count)) {
             if stopWaiting(watcher.operation, for: watcher.service) { agenda.send(.ready, to: watcher.operation) }
         }
     }

@@ -19,8 +19,9 @@ package struct RetrySchedule: Sendable {
 
     private struct Booking: Sendable {
         let client: ClientID
-        /// Of the monotonic clock.
+        /// When it is due, on the monotonic clock.
         let second: Int64
+        let delay: Int
     }
 
     /// At most ``Limits/retriesPerSecond`` for each second up to the first of ``Limits/crowdRetrySeconds``.
@@ -29,19 +30,23 @@ package struct RetrySchedule: Sendable {
     package init() {}
 
     /// Returns the client's delay in seconds. Its earlier booking ends, so one that asks too soon takes nobody's place.
+    ///
+    /// A client of several services pauses for the longest of their delays. So none is longer than that of a service which
+    /// counts on it.
     package mutating func book(_ client: ClientID, in crowd: Crowd, at now: Duration, random: UInt64) -> Int {
         let present: Int64 = now.components.seconds
+        let earliest: Int64 = present - Limits.retryLatenessSeconds
         let late: ClosedRange<Int> = Limits.crowdRetrySeconds
         var kept: [Booking] = bookings.removeValue(forKey: crowd) ?? []
-        defer { bookings[crowd] = kept }
-        kept.removeAll { $0.second <= present || $0.client == client }
+        kept.removeAll { $0.second < earliest || $0.client == client }
+        let elsewhere: Int? = bookings.values.joined().lazy.filter { $0.client == client && $0.second >= earliest }
+            .map(\.delay).min()
 
         var due = [Int](repeating: 0, count: late.lowerBound + 1)
-        for booking in kept { due[Int(booking.second - present)] += 1 }
-        guard let delay = due.indices.dropFirst().first(where: { due[$0] < Limits.retriesPerSecond }) else {
-            return late.lowerBound + Int(random % UInt64(late.count))
-        }
-        kept.append(Booking(client: client, second: present + Int64(delay)))
-        return delay
+        for booking in kept where booking.second > present { due[Int(booking.second - present)] += 1 }
+        let free: Int? = due.indices.dropFirst().first { due[$0] < Limits.retriesPerSecond }
+        if let free { kept.append(Booking(client: client, second: present + Int64(free), delay: free)) }
+        bookings[crowd] = kept
+        return min(free ?? late.lowerBound + Int(random % UInt64(late.count)), elsewhere ?? .max)
     }
 }

@@ -28,15 +28,11 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
         return nil
     }
 
-    /// Whether the order may get a bucket, end cool-downs, or have results accepted. It changes nothing.
+    /// Whether the order may get a bucket, or have results accepted. It changes nothing.
     func hasWork(for order: GrantOrder, in queue: Int) throws -> Bool {
         let hasBucket: Bool =
             try mixer(for: order, from: queue)?.hasWork() ?? choice.hasBucket(for: order, in: queue) { _ in true }
-        if hasBucket { return true }
-        if waivesCoolDowns(for: order), !buckets.exclusions.coolDowns(of: order.client, in: queue).isEmpty {
-            return true
-        }
-        return try acceptance.wouldEndLoneWait(for: order)
+        return try hasBucket || acceptance.wouldEndLoneWait(for: order)
     }
 
     private func chooseOrMix(for order: GrantOrder, from queue: Int) throws -> Bucket? {

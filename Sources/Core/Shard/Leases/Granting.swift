@@ -31,11 +31,14 @@ struct Granting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals {
     /// It can see work where the grant finds none, but that grant then changes what it has seen. So a client that keeps
     /// asking does not keep writing.
     func preview(_ order: GrantOrder) throws -> GrantPreview {
-        guard mayGrant(order), let queue = queues.find(order.marking) else { return GrantPreview(hasWork: false) }
-        if try hooks.hasWork(for: order, in: queue) { return GrantPreview(hasWork: true) }
+        guard mayGrant(order), let queue = queues.find(order.marking) else { return GrantPreview(.none) }
+        if try hooks.hasWork(for: order, in: queue) { return GrantPreview(.usual) }
+        if hooks.waivesCoolDowns(for: order), !buckets.exclusions.coolDowns(of: order.client, in: queue).isEmpty {
+            return GrantPreview(.givenBack)
+        }
         let coolDowns: [Restriction] = CoolDownReader(stores: stores).coolDowns(of: order.client)
         return GrantPreview(
-            hasWork: false, coolDownEnd: coolDowns.filter { $0.service == order.service }.map(\.until).min())
+            .none, coolDownEnd: coolDowns.filter { $0.service == order.service }.map(\.until).min())
     }
 
     /// The conditions that do not depend on a bucket.

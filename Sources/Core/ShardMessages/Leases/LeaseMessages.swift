@@ -63,18 +63,26 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
 
 /// What a shard would make of a ``GrantOrder``. It says nothing about any bucket.
 package struct GrantPreview: Hashable, Sendable, NumberedRecord {
-    /// If `false`, the order would be refused and change nothing else.
-    package var hasWork: Bool
+    /// A number is never reused.
+    package enum Work: UInt8, Hashable, Sendable, CodedByProxy {
+        /// The order would be refused, and change nothing else.
+        case none = 0
+        case usual = 1
+        /// It would end the client's cool-downs, and get users that the client has given back.
+        case givenBack = 2
+    }
+
+    package var work: Work
     /// If a cool-down keeps the client from all users that wait: when it can get the first of them.
     package var coolDownEnd: Timestamp?
 
-    package init(hasWork: Bool, coolDownEnd: Timestamp? = nil) {
-        self.hasWork = hasWork
+    package init(_ work: Work, coolDownEnd: Timestamp? = nil) {
+        self.work = work
         self.coolDownEnd = coolDownEnd
     }
 
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
-        try Self(hasWork: coder.field(1, \.hasWork), coolDownEnd: coder.field(2, \.coolDownEnd))
+        try Self(coder.field(1, \.work), coolDownEnd: coder.field(2, \.coolDownEnd))
     }
 }
 

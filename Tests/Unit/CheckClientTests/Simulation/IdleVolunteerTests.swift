@@ -72,6 +72,32 @@ struct IdleVolunteerTests {
         #expect(requests == 3)
     }
 
+    @Test("while a service keeps getting work that is not for it, its polls there still grow long")
+    func I24_uselessWorkInOneService() throws {
+        var world = idle()
+        var waits: [Int] = []
+        for _ in 0..<12 {
+            let request = try #require(world.leaseRequests.first?.request)
+            if request.service == "one" {
+                waits.append(request.waitSeconds ?? 0)
+                world.pass(Double(request.waitSeconds ?? 0))
+            }
+            world.answer(noWork(retryAfter: 1, butIn: request.service == "one" ? nil : ["one"]))
+        }
+        #expect(waits == waits.sorted())
+        #expect(waits.last == 10)
+    }
+
+    @Test("work in a service that it does not know makes it list the services, once")
+    func newService() {
+        var world = idle()
+        world.answer(noWork(retryAfter: 1, butIn: ["three"]))
+        world.answer(.services(["one", "two", "three"].map { OfferedService(name: $0, platform: "bluesky") }))
+        world.pass(2)
+        world.answer(noWork(retryAfter: 1, butIn: ["three"]))
+        #expect(world.leaseRequests.map(\.request.service) == ["three"])
+    }
+
     @Test("a volunteer that holds a lease obeys the pause too")
     func busy() {
         var world = idle()

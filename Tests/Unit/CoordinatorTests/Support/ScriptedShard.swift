@@ -101,7 +101,7 @@ final class Script: SimulatedShardStore {
         case .lease(let id, _, _): .lease(lease(id, deadline: time))
         case .openWork: .openWork(OpenWork(undecided: [], ending: [], outbox: [], jobs: false))
         case .mayLease: .mayLease(mayLease(users: 1800))
-        case .mayGrant: .mayGrant(GrantPreview(hasWork: true))
+        case .mayGrant: .mayGrant(GrantPreview(.usual))
         case .slots: .slots([])
         case .clients: .clients(Listing(items: [], next: nil))
         case .counts: .counts(ShardCounts())

@@ -157,8 +157,8 @@ enum QueryResultCase: CallCase {
             [.openWork(OpenWork(undecided: [], ending: [], outbox: [], jobs: false)), .openWork(Sample.openWork)]
         case .mayGrant:
             [
-                .mayGrant(GrantPreview(hasWork: true)),
-                .mayGrant(GrantPreview(hasWork: false, coolDownEnd: Sample.moment)),
+                .mayGrant(GrantPreview(.usual)),
+                .mayGrant(GrantPreview(.none, coolDownEnd: Sample.moment)),
             ]
         case .lease: Sample.leases.map { .lease($0) }
         case .leases: [.leases([]), .leases(Sample.leases)]

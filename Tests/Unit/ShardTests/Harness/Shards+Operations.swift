@@ -125,13 +125,13 @@ extension Shards {
     /// Holds the preview to I24 in every test that leases: it misses nothing, and does not keep promising in vain.
     private func grantAfterPreview(_ order: GrantOrder) throws -> Outcome {
         let shard = order.lease.shard
-        let hadWork = try preview(order).hasWork
+        let hadWork = try preview(order).work != .none
         let outcome = try apply(.grant(order), to: shard)
         let isRefused = outcome == .nothingToGrant
         #expect(hadWork || isRefused, "the preview has missed a bucket")
 
         // One grant forms or sorts only a few buckets, so it may take a second one to learn that none is for this client.
-        let vain = try isRefused && preview(order).hasWork ? (vainPreviews[order.client]?[shard] ?? 0) + 1 : 0
+        let vain = try isRefused && preview(order).work != .none ? (vainPreviews[order.client]?[shard] ?? 0) + 1 : 0
         vainPreviews[order.client, default: [:]][shard] = vain
         #expect(vain < 2, "the preview keeps promising work after refusals")
         return outcome

@@ -15,6 +15,8 @@ struct ServiceRotation: Sendable {
     private(set) var idleSeconds: Int?
     /// The services that the volunteer cannot work for, and has already told its user about.
     private var leftOut: Set<String> = []
+    /// The services that the cluster has listed, or whose work has caused a listing.
+    private var known: Set<String> = []
     /// The directions that the cluster has listed, by service. A lease from an older node has none.
     private var directions: [String: String] = [:]
     /// The services that are known to have the schema `users`.
@@ -53,7 +55,7 @@ struct ServiceRotation: Sendable {
         rotate()
         round.append((pause, grant.lacksWork))
         let isIdle = mayIdle && round.allSatisfy(\.lacksWork)
-        idleSeconds = nil
+        let lastSeconds: Int? = exchange(&idleSeconds, with: nil)
 
         switch wait {
         case .whole(let seconds) where grant.lacksWork:
@@ -62,9 +64,12 @@ struct ServiceRotation: Sendable {
             if mayIdle { idleSeconds = min(2 * seconds, Limits.idlePollSeconds.longest) }
             return 0
         case .cutShort(wasWatching: true) where isIdle:
+            // The work may be of no use, as during a cool-down. So the polls stay long, and the round limits their number.
+            if turn(toFirstOf: grant.servicesWithWork), round.count <= names.count {
+                idleSeconds = lastSeconds ?? Limits.idlePollSeconds.first
+                return nil
+            }
             idleSeconds = Limits.idlePollSeconds.first
-            // The round limits the requests if the work is of no use, as during a cool-down.
-            if turn(toFirstOf: grant.servicesWithWork), round.count <= names.count { return nil }
             return max(endRound(), Limits.falseAlarmPauseSeconds)
         case .none, .cutShort, .whole:
             guard round.count >= names.count else { return nil }
@@ -112,6 +117,13 @@ struct ServiceRotation: Sendable {
         if configuration.platform != nil { listing.sendIfDue(.listServices, in: &agenda) }
     }
 
+    /// Work in a service that it has never heard of makes the next listing due.
+    mutating func noteWork(in services: [String], now: Double) {
+        guard !listing.inFlight, !known.isSuperset(of: services) else { return }
+        known.formUnion(services)
+        listing.pause(0, now: now)
+    }
+
     mutating func retryListing(after error: ClientError, in agenda: inout Agenda) {
         listing.retry(after: error, in: &agenda)
     }
@@ -121,6 +133,7 @@ struct ServiceRotation: Sendable {
         listing.succeeded()
         listing.pause(Limits.serviceListingSeconds, now: agenda.now)
         guard let platform = configuration.platform else { return nil }
+        known.formUnion(offered.map(\.name))
         for service in offered { directions[service.name] = service.direction }
         listServices = Set(offered.filter { $0.schema == "users" }.map(\.name))
         if let wanted = configuration.service {

@@ -80,6 +80,7 @@ extension Volunteer {
     }
 
     private mutating func takeEmpty(_ grant: Grant, of service: String, after wait: LeaseRequests.Wait) {
+        services.noteWork(in: grant.servicesWithWork ?? [], now: agenda.now)
         let isAtCap = grant.outstanding >= grant.cap
         if isAtCap {
             leases.makeRoom(in: service, cap: requests.cap, now: agenda.now)

@@ -218,6 +218,7 @@ struct LeaseExchange: Operation {
 
     /// Previews the shards in their order, until each lane has one with work or none is left. Then the attempt goes on.
     private mutating func preview(wanting users: Int, knowsClient: Bool, in node: inout NodeContext) {
+        search.fallBackIfEmpty()
         if search.isEmpty { return concludeEmpty(in: &node) }
         if search.isPreviewed { return budget.room > 0 ? reserve(in: &node) : count(users, in: &node) }
         let places: [ShardLane] = search.takeNextPreviews()
@@ -234,7 +235,7 @@ struct LeaseExchange: Operation {
 
     private mutating func handlePreview(_ answer: GrantPreview, of place: ShardLane, in node: inout NodeContext) {
         guard case .previewing(let pending, let users, let knowsClient) = phase else { return }
-        if answer.hasWork || knowsClient { search.note(answer, of: place) }
+        if answer.work == .usual || knowsClient { search.note(answer, of: place) }
         phase = .previewing(pending: pending - 1, users: users, knowsClient: knowsClient)
         guard pending == 1 else { return }
         if isEnding || isAbandoned {
@@ -335,7 +336,7 @@ struct LeaseExchange: Operation {
     ) {
         search.note(answer, of: place)
         let event: SlotFilling.Event =
-            answer.hasWork ? .foundWork : .refused(alternatives: alternatives(in: place.lane, in: node))
+            answer.work == .usual ? .foundWork : .refused(alternatives: alternatives(in: place.lane, in: node))
         advanceSlot(position, by: event, in: &node)
     }
 
@@ -434,14 +435,15 @@ struct LeaseExchange: Operation {
                 .notApplied, retryAfterSeconds: Limits.leaseTurn.retrySeconds, cause: .capacity)
             return leave(with: .failure(busy), in: &node)
         }
+        let since: Duration = poll.startOfNews(waitSeconds: order.waitSeconds)
         guard reachedLimit == nil, !poll.isOver(at: node.now.monotonic, isDraining: node.isDraining),
-            !order.watchesOthers || order.otherServicesWithWork(in: node).isEmpty,
+            !order.hasNews(since: since, in: node),
             node.leasing.wait(for: order.service, triedIn: poll.triedRound)
         else {
             if poll.hasWaited { passWakingOn(in: &node) }
             return answerEmpty(in: &node)
         }
-        if order.watchesOthers { node.leasing.watchOthers(than: order.service, isFirst: isVouched) }
+        if order.watchesOthers { node.leasing.watchOthers(than: order.service, since: since, isFirst: isVouched) }
         releaseRoom(in: &node)
         endTurn(in: &node)
         phase = .waiting

@@ -34,6 +34,11 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
 
     func bucketSize(in node: NodeContext) -> Int { node.registry.service(service)?.settings.bucketSize ?? 1 }
 
+    /// Whether it watches, and another service has got work since then.
+    func hasNews(since: Duration, in node: NodeContext) -> Bool {
+        watchesOthers && otherServicesWithWork(in: node).contains { node.leasing.hasNewWork(in: $0, since: since) }
+    }
+
     /// Most clients cannot check a service that has its own checker. One that watches knows its services.
     func otherServicesWithWork(in node: NodeContext) -> [ServiceName] {
         let others = node.registry.services.filter {

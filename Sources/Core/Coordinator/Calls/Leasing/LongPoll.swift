@@ -17,6 +17,9 @@ package struct LongPoll: Sendable {
 
     package init(until deadline: Duration) { self.deadline = deadline }
 
+    /// From when on work in other services is news to the caller of a poll of this length.
+    func startOfNews(waitSeconds: Int) -> Duration { deadline - .seconds(waitSeconds) - Limits.gapBetweenPolls }
+
     package mutating func beginAttempt(inRound round: UInt64) { triedRound = round }
 
     /// Whether the request must be answered now. A node that shuts down lets no request wait.

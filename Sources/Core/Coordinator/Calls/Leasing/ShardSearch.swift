@@ -13,6 +13,8 @@ struct ShardSearch: Sendable {
     private(set) var normal: [ShardID] = []
     /// The lanes in which a preview of this attempt has shown work.
     private var lanesWithWork: Set<Lane> = []
+    /// Where previews of this attempt have shown only users that the client has given back.
+    private var lastResorts: [ShardLane] = []
     /// The first preview usually shows work, so it is made alone.
     private var hasPreviewed: Bool = false
     /// Where the request has found no bucket since it began or was woken. It does not ask there again, whatever the
@@ -31,6 +33,7 @@ struct ShardSearch: Sendable {
         urgent = leasing.shuffledShards(of: service, lane: .urgent, without: exhausted)
         normal = leasing.shuffledShards(of: service, lane: .normal, without: exhausted)
         lanesWithWork = []
+        lastResorts = []
         hasPreviewed = false
     }
 
@@ -47,16 +50,25 @@ struct ShardSearch: Sendable {
     }
 
     mutating func note(_ preview: GrantPreview, of place: ShardLane) {
-        guard !preview.hasWork else {
+        guard preview.work != .usual else {
             lanesWithWork.insert(place.lane)
             return
         }
+        if preview.work == .givenBack { lastResorts.append(place) }
         exhausted.insert(place)
         coolDownEnd = [coolDownEnd, preview.coolDownEnd].compactMap(\.self).min()
         switch place.lane {
         case .urgent: urgent.removeAll { $0 == place.shard }
         case .normal: normal.removeAll { $0 == place.shard }
         }
+    }
+
+    /// A client may fail again at what it has given back, so it gets that only if no shard has anything else.
+    mutating func fallBackIfEmpty() {
+        guard isEmpty else { return }
+        urgent = lastResorts.filter { $0.lane == .urgent }.map(\.shard)
+        normal = lastResorts.filter { $0.lane == .normal }.map(\.shard)
+        lanesWithWork = Set(lastResorts.map(\.lane))
     }
 
     mutating func noteRefusal(of ask: SlotAsk) {
@@ -78,6 +90,6 @@ struct ShardSearch: Sendable {
 extension GrantPreview {
     /// A shard that does not answer has no work for now. An ask there would only tie up a slot.
     init(_ reply: Reply) {
-        self = if case .answer(.mayGrant(let preview)) = reply { preview } else { GrantPreview(hasWork: false) }
+        self = if case .answer(.mayGrant(let preview)) = reply { preview } else { GrantPreview(.none) }
     }
 }
