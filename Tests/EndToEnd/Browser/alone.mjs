@@ -53,7 +53,7 @@ const downloads = await tab.evaluate(
 assert.deepEqual(downloads.slice(0, 2), ["Source,Target\n", "screenName,accountID,depth,list\nann,,0,waiting\n"]);
 await tab.click("#crawl-walk button");
 await tab.click("dialog button");
-await tab.shows("#crawl-walk", /was stopped; to continue it, run dmcheck service discover walk/);
+await tab.shows("#crawl-walk", /was stopped, but 1 list waits .*; to continue it, run dmcheck service discover walk/);
 command("users delete ann");
 
 step("what cannot be read is refused, and X is priced first");
