@@ -22,11 +22,13 @@ sys.path += [str(Path(__file__).parent.parent / folder) for folder in ("Answers"
 from dmcheck import Connection, Dmcheck  # noqa: E402
 from figures import Figure, print_figures  # noqa: E402
 from measurement import PATIENCE_SECONDS, Failure, processor_seconds  # noqa: E402
-from tabs import LONGEST_PAUSE_SECONDS, SERVICES, Crowd, Tab  # noqa: E402
+from tabs import SERVICES, Crowd, Tab  # noqa: E402
 
 # What `dmcheck limits` allows a node.
 CLIENTS, QUICK_CLIENTS = 4096, 200
 ARRIVALS_PER_SECOND = 150
+# The longest delay that a node gives, so that every tab asks at least once.
+WAITING_SECONDS = 40
 ACCOUNTS_PER_CLIENT, ACCOUNTS_PER_IMPORT, FEW_ACCOUNTS = 250, 100_000, 200
 
 
@@ -106,13 +108,13 @@ class Measurement:
         await asyncio.sleep(5)
 
         entries, before = await cluster.log_entries(), events.copy()
-        used = await cluster.cores(LONGEST_PAUSE_SECONDS)
+        used = await cluster.cores(WAITING_SECONDS)
         entries, seen = await cluster.log_entries() - entries, events - before
         yield "waiting: their node", used[0] - alone[0], "cores", 0.25
         yield "waiting: the cluster", sum(used) - sum(alone), "cores", None
         # They record when each client was last seen.
-        yield "waiting: log entries", entries / LONGEST_PAUSE_SECONDS, "a second", None
-        yield "waiting: empty answers", seen["empty"] / LONGEST_PAUSE_SECONDS, "a second", None
+        yield "waiting: log entries", entries / WAITING_SECONDS, "a second", None
+        yield "waiting: empty answers", seen["empty"] / WAITING_SECONDS, "a second", None
         yield "waiting: connections opened again", seen["handshakes"], "", 0
         yield "waiting: memory for each client", (cluster.kibibytes() - memory) / len(self.tabs), "KiB", None
 

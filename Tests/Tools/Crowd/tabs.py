@@ -14,7 +14,7 @@ from typing import Any
 SERVICES = ["dmcheck-bluesky", "followers-bluesky", "followings-bluesky"]
 CAPABILITY = {"usersPerWindow": 37_500, "windowSeconds": 300, "maxBuckets": 4, "byID": True}
 USERS_PER_REPORT, USERS_PER_SECOND = 25, 125
-SHORTEST_PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 2, 30
+SHORTEST_PAUSE_SECONDS, LONGEST_BACKOFF_SECONDS = 2, 30
 CALL_SECONDS, LEASE_SECONDS = 30, 60
 # asyncio would keep 256 KiB for each connection.
 asyncio.sslproto.SSLProtocol.max_size = 16 * 1024  # type: ignore[attr-defined]
@@ -47,17 +47,17 @@ class Tab:
         await self.call("PUT", f"clients/{self.id}", registration)
         while True:
             await self.call("GET", f"clients/{self.id}/services?limit=1000")
-            leases, seconds = (await self.call("GET", "leases")).get("items", []), LONGEST_PAUSE_SECONDS
+            leases, seconds = (await self.call("GET", "leases")).get("items", []), SHORTEST_PAUSE_SECONDS
             for service in SERVICES:
                 if leases:
                     break
                 answer = await self.call("POST", "leases", {"service": service, "leaseSeconds": LEASE_SECONDS})
-                leases, seconds = answer.get("leases", []), min(seconds, answer.get("retryAfterSeconds", 0))
+                leases, seconds = answer.get("leases", []), max(seconds, answer.get("retryAfterSeconds", 0))
                 self.crowd.events["leases" if leases else "empty"] += 1
             for lease in leases:
                 await self.finish(lease)
             if not leases:
-                await asyncio.sleep(max(seconds, SHORTEST_PAUSE_SECONDS))
+                await asyncio.sleep(seconds)
 
     async def finish(self, lease: dict[str, Any]) -> None:
         names, renewed_at = [user["screenName"] for user in lease["users"]], time.monotonic()
@@ -85,7 +85,7 @@ class Tab:
             if 0 < status < 500 and status != 429:
                 self.answered_at = time.monotonic()
                 return answer
-            await asyncio.sleep(max(answer.get("retryAfterSeconds", 0), min(2**failures - 1, LONGEST_PAUSE_SECONDS)) + random.random())
+            await asyncio.sleep(max(answer.get("retryAfterSeconds", 0), min(2**failures - 1, LONGEST_BACKOFF_SECONDS)) + random.random())
             failures += 1
 
     async def send(self, method: str, path: str, body: dict[str, Any] | None) -> tuple[int, dict[str, Any]]:

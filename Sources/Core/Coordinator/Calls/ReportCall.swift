@@ -28,7 +28,9 @@ package struct ReportCall: CoordinatorCall {
 
     private var cost: Int {
         var cost = Limits.reportCost.base + rows.count
-        for index in rows.indices { cost += Limits.reportCost.listedUser * (rows[index].list?.related.count ?? 0) }
+        for index in rows.indices where rows[index].verdict == .listed {
+            cost += Limits.reportCost.listedUser * (rows[index].list?.related.count ?? 0)
+        }
         return cost
     }
 }

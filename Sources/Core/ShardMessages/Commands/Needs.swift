@@ -39,7 +39,14 @@ extension [ReportedResult] {
         return Needs(version: version)
     }
 
-    package var inconclusiveCount: Int { indices.count { !self[$0].isConclusive } }
+    package var inconclusiveCount: Int {
+        indices.count { index in
+            // Looking for a row's list copies the row, so the verdict decides where it can.
+            let verdict: Verdict = self[index].verdict
+            if verdict == .listed { return !self[index].isConclusive }
+            return !verdict.isConclusive(followsChecker: self[index].followsChecker)
+        }
+    }
 }
 
 extension ScreenName {
