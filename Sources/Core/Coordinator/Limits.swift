@@ -53,9 +53,9 @@ package enum Limits {
     static let busyRetrySeconds = 1
     /// After an empty answer, so many clients of a service are told to return to this node in each of the next seconds.
     static let retriesPerSecond: Int = 5
-    /// The retry delay of the others. With it, the most clients that a node takes send about 160 requests a second for each
+    /// The retry delay of the others. With it, the most clients that a node takes send about 120 requests a second for each
     /// service. It is shorter than a connection may stay idle.
-    static let crowdRetrySeconds: ClosedRange<Int> = 20...40
+    static let crowdRetrySeconds: ClosedRange<Int> = 20...50
     /// A long poll that watches other services is also ended by work that has come so long before it. Its client has heard of
     /// older work in its last answer.
     static let gapBetweenPolls: Duration = .seconds(1)

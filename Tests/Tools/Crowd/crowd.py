@@ -28,7 +28,7 @@ from tabs import SERVICES, Crowd, Tab  # noqa: E402
 CLIENTS, QUICK_CLIENTS = 4096, 200
 ARRIVALS_PER_SECOND = 150
 # The longest delay that a node gives, so that every tab asks at least once.
-WAITING_SECONDS = 40
+WAITING_SECONDS = 50
 ACCOUNTS_PER_CLIENT, ACCOUNTS_PER_IMPORT, FEW_ACCOUNTS = 250, 100_000, 200
 
 
