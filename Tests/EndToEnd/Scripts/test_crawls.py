@@ -228,6 +228,7 @@ class Steering(WithStandIn):
         self.add_seed(handle("seed"))
         self.finish()
         self.set_world({"seed": ["ann", "new"]})
+        # The lists must be older than the second that the recheck names.
         time.sleep(1.1)
         self.run_command("users", "recheck", "--older-than", "1s", "--service", SERVICE)
         self.assertRegex(self.run_command("service", "stop", SERVICE), "(?s)still waiting +2 lists.*service pause")

@@ -108,7 +108,7 @@ struct WaitingCrowdTests {
 
         let informed = try poll(1, watches: true)
         try three.cluster.run(for: .seconds(5))
-        #expect(three.cluster.takeAnswer(to: informed) == nil, "old work is no news")
+        #expect(three.cluster.takeAnswer(to: informed) == nil, "earlier work does not end a poll")
     }
 
     @Test("the uses of an invite cause little more than their entries, and each is still counted after a restart")

@@ -77,7 +77,7 @@ struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "export",
         abstract:
-            "Write all users with their verdicts, who follows whom, the accounts of that graph, all relations, or who is not to be contacted.",
+            "Write all users with their verdicts, the follows, the accounts in them, all relations, or the do-not-contact list.",
         discussion: """
             For Gephi, igraph or networkx: dmcheck export --format graphml > follows.graphml
 
