@@ -4,7 +4,7 @@ import Values
 package struct Export: APIOperation {
     package static let endpoint = Endpoint<Done>(
         Self(), .GET, "/v1/export",
-        "Every user, who follows whom, the accounts of that graph, every relation, or who is not to be contacted, streamed",
+        "Streams users, follows, the accounts in those follows, relations, or who is not to be contacted",
         access: .operator,
         answers: .text(
             "application/x-ndjson",

@@ -20,8 +20,10 @@ struct DiscoveryRoundTests {
     }
 
     /// A cluster with so many owners of lists, and a function that reports the next list.
-    private func crawl(owners: Int, shards: Int = 4) throws -> (nodes: ThreeNodes, report: ([String]) throws -> Void) {
-        let nodes = try ThreeNodes(seed: 1, shards: shards)
+    private func crawl(owners: Int, shards: Int = 4, spare: Int = 0) throws -> (
+        nodes: ThreeNodes, report: ([String]) throws -> Void
+    ) {
+        let nodes = try ThreeNodes(seed: 1, shards: shards, spare: spare)
         let organiser = Organiser(nodes: nodes, shards: ShardID.all(count: shards))
         let (client, walk) = (ClientID(rawValue: 1), try #require(ServiceName("walk")))
         func users(_ names: [String]) throws -> [UserReference] {
@@ -83,9 +85,11 @@ struct DiscoveryRoundTests {
         #expect(sizes.max() ?? 0 <= CommonLimits.rowsPerEntry)
     }
 
-    @Test("I25: a stop holds although each node fails in turn, and the crawl can then be continued", arguments: 0..<3)
-    func I25_stopAcrossElections(firstToFail: Int) throws {
-        let (nodes, report) = try crawl(owners: 1)
+    @Test(
+        "I25: a stop holds although each node fails in turn, and the crawl can then be continued",
+        arguments: [(0, 3), (1, 3), (2, 3), (0, 6), (4, 6)])
+    func I25_stopAcrossElections(firstToFail: Int, nodeCount: Int) throws {
+        let (nodes, report) = try crawl(owners: 1, spare: nodeCount - 3)
         let (organiser, walk) = (Organiser(nodes: nodes, shards: []), try #require(ServiceName("walk")))
         func waiting() throws -> Int {
             try nodes.cluster.run(for: .seconds(5))
@@ -94,8 +98,8 @@ struct DiscoveryRoundTests {
         }
         try report((0..<900).map { "found\($0)" })
         try organiser.send(RegistryCall.steerCrawl(of: walk, .stop))
-        for number in 0..<3 {
-            let node = nodes.cluster.nodes[(firstToFail + number) % 3]
+        for number in 0..<nodeCount {
+            let node = nodes.cluster.nodes[(firstToFail + number) % nodeCount]
             node.crash()
             try nodes.cluster.run(for: .seconds(5))
             try node.boot()

@@ -35,8 +35,8 @@ struct WaitingCrowdTests {
     }
 
     /// The entries for each lease, when 200 users arrive.
-    private func entriesPerLease(clients: Int, waitSeconds: Int) throws -> Double {
-        let three = try ThreeNodes(seed: 1, shards: 16)
+    private func entriesPerLease(clients: Int, waitSeconds: Int, spare: Int) throws -> Double {
+        let three = try ThreeNodes(seed: 1, shards: 16, spare: spare)
         let crowd = WaitingCrowd(of: clients, in: three.cluster, waitSeconds: waitSeconds)
         try three.cluster.run(for: .seconds(15))
         let spent = try cost(in: three.cluster) {
@@ -51,17 +51,21 @@ struct WaitingCrowdTests {
 
     @Test(
         "new work is begun within two seconds, and its leases cost little more than with ten clients",
-        arguments: [0, 30])
-    func I24_newWork(waitSeconds: Int) throws {
-        let few = try entriesPerLease(clients: 10, waitSeconds: waitSeconds)
-        let many = try entriesPerLease(clients: 1000, waitSeconds: waitSeconds)
-        print("entries for a lease, waiting \(waitSeconds) s: \(Int(few)) with 10 clients, \(Int(many)) with 1,000")
+        arguments: [(0, 0), (30, 0), (0, 3)])
+    func I24_newWork(waitSeconds: Int, spare: Int) throws {
+        let few = try entriesPerLease(clients: 10, waitSeconds: waitSeconds, spare: spare)
+        let many = try entriesPerLease(clients: 1000, waitSeconds: waitSeconds, spare: spare)
+        print(
+            "entries for a lease, \(3 + spare) nodes, waiting \(waitSeconds) s: \(Int(few)) with 10 clients, \(Int(many)) with 1,000"
+        )
         #expect(many <= 3 * few)
     }
 
-    @Test("while results wait for a confirmation that none of them may give, they write nothing and seldom ask")
-    func I24_unconfirmedResults() throws {
-        let three = try ThreeNodes(seed: 1, shards: 16)
+    @Test(
+        "while results wait for a confirmation that none of them may give, they write nothing and seldom ask",
+        arguments: [0, 3])
+    func I24_unconfirmedResults(spare: Int) throws {
+        let three = try ThreeNodes(seed: 1, shards: 16, spare: spare)
         let sampled = ServiceChange(schema: nil, settings: [.init(name: .trust, value: 1)])
         _ = try three.answer(
             to: RegistryCall(.putService(.dmcheck, sampled)).by(ThreeNodes.caller), at: three.node("n1")
@@ -77,7 +81,7 @@ struct WaitingCrowdTests {
         let asked = crowd.emptyAnswers - before
         print("in 30 s: \(asked) empty answers, \(spent.appliedEntries / 3) entries, \(spent.queries) queries")
         #expect(spent.appliedEntries == 0)
-        #expect((900...1500).contains(asked))
+        #expect((900...1500 + 150 * spare).contains(asked), "each node has five of them ask every second")
         #expect((16 * asked...20 * asked).contains(spent.queries), "a preview of each shard, and the client's check")
     }
 

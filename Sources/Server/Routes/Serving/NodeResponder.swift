@@ -20,6 +20,7 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
     private let gatekeeper: Gatekeeper
     private let metrics: HTTPMetrics
     private let connections: OpenConnections
+    private let crowd: WaitingCrowd = WaitingCrowd()
 
     init(table: RouteTable, environment: HTTPEnvironment, bodies: BodyBudget, connections: OpenConnections) {
         self.table = table
@@ -54,9 +55,13 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
             let body = try await route.body.read(request) { bytes throws(HTTPProblem) in
                 try gatekeeper.hold(bytes, &exchange)
             }
+            if let start = crowd.start(ofCallBy: call.caller, to: route.owner, at: .now()) {
+                try await channel.eventLoop.scheduleTask(deadline: start) {}.futureResult.get()
+            }
             answer = try await withTaskExecutorPreference(executor(for: body, of: route)) { [exchange] in
                 try await deliver(call, body, of: route, to: owner, exchange)
             }
+            if route.timeout == .longPoll { crowd.note(answer, to: call.caller) }
         } catch {
             answer = try self.answer(to: error, exchange)
             if request.head.wantsPage, !request.head.target.hasPrefix("/v1/") {
