@@ -8,7 +8,7 @@ import Values
 /// The parts of a node, and the inputs and timers that drive them.
 ///
 /// Each part owns its state and knows no other part, except those that are passed to it. A step that involves several
-/// parts is a method of this type, here or in the folder `Wiring`. Operations see only a ``NodeContext``.
+/// parts is a method of this type, here or in an extension beside one of them. Operations see only a ``NodeContext``.
 struct NodeState: ClusterFacts, Sendable {
     let identity: NodeIdentity
     let rules: any NodeRules

@@ -19,7 +19,7 @@ package struct Evidence: Hashable, Sendable, PackedRecord {
     package let service: ServiceName
     /// When the lease was granted. Evidence arrives in any order, and this time sorts it.
     package var granted = Timestamp(milliseconds: 0)
-    /// How many clients that may confirm each other work for the service, up to ``TrustLimits/crowd``.
+    /// How many clients that may confirm each other work for the service, up to ``TrustLimits/countedCrew``.
     package var independentClients = 0
     /// Whether it only confirms a trusted client, so that its delivery can wait.
     package var isRoutine = false

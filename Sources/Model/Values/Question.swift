@@ -11,7 +11,15 @@ package enum Question: String, Hashable, Sendable, CaseIterable, CodedByProxy {
 
     /// The name of the built-in service that answers the question on a platform.
     package func service(on platform: Platform) -> ServiceName {
-        ServiceName(stored: (self == .dm ? ServiceName.dmcheck.text : rawValue) + platform.definition.serviceSuffix)
+        Self.services[Platform.allCases.firstIndex(of: platform) ?? 0][number]
+    }
+
+    /// By platform and question. They are needed several times for each row of a dataset.
+    private static let services: [[ServiceName]] = Platform.allCases.map { platform in
+        allCases.map {
+            ServiceName(
+                stored: ($0 == .dm ? ServiceName.dmcheck.text : $0.rawValue) + platform.definition.serviceSuffix)
+        }
     }
 
     /// Its place among the cases, which is stored.

@@ -1,11 +1,19 @@
 import ShardStore
 
 /// The buckets, by the key of their first task.
-struct BucketsTable {
-    let sql: StatementCache
-    let queues: TaskQueues
+final class BucketsTable {
+    private let sql: StatementCache
+    private let queues: TaskQueues
+    /// The last result of ``bucket(containing:)``, until a bucket is written. Neighbouring rows usually share their bucket.
+    private var lastFound: Bucket?
+
+    init(sql: StatementCache, queues: TaskQueues) {
+        self.sql = sql
+        self.queues = queues
+    }
 
     func add(_ bucket: Bucket) throws {
+        lastFound = nil
         try sql.run(
             "INSERT INTO buckets VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", bucket.first, bucket.count,
             bucket.state, bucket.waiting, bucket.attempts, bucket.rounds, bucket.redundancy, Self.flags(bucket),
@@ -14,6 +22,7 @@ struct BucketsTable {
     }
 
     func save(_ bucket: Bucket) throws {
+        lastFound = nil
         try sql.run(
             """
             UPDATE buckets SET state = ?, attempts = ?, rounds = ?, flags = ?, outcomes = ?, waiting = ?, unproven = ?,
@@ -41,8 +50,12 @@ struct BucketsTable {
 
     /// The bucket that contains a task; `nil` if the task is not in a bucket yet.
     func bucket(containing key: TaskKey) throws -> Bucket? {
-        try sql.first("SELECT * FROM buckets WHERE first <= ? ORDER BY first DESC LIMIT 1", key, read: bucket)
-            .flatMap { $0.position(of: key) == nil ? nil : $0 }
+        if lastFound?.position(of: key) == nil {
+            lastFound = try sql.first(
+                "SELECT * FROM buckets WHERE first <= ? ORDER BY first DESC LIMIT 1", key, read: bucket
+            ).flatMap { $0.position(of: key) == nil ? nil : $0 }
+        }
+        return lastFound
     }
 
     /// All buckets that can be granted, oldest epoch first.

@@ -70,6 +70,17 @@ struct ContactBook {
         return contact
     }
 
+    /// All accounts that the book has anything about; `nil` if it has more entries than `limit`.
+    func allAccounts(ifAtMost limit: Int) throws -> Set<AccountID>? {
+        let accounts: [AccountID] = try sql.all(
+            """
+            SELECT account FROM dataset_notes UNION ALL SELECT account FROM note_edits
+            UNION ALL SELECT account FROM contact_marks LIMIT ?
+            """, limit + 1
+        ) { try $0[0] }
+        return accounts.count <= limit ? Set(accounts) : nil
+    }
+
     func hasNotes(in name: DatasetName) throws -> Bool {
         try sql.exists("SELECT 1 FROM dataset_notes WHERE name = ?", name)
     }

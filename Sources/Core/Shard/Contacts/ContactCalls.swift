@@ -103,7 +103,13 @@ struct ContactCalls: UsesUsers, UsesDatasets, UsesGraph {
     func contacts(of accounts: [AccountID], in name: DatasetName?, withHistory: Bool) throws -> [Contact] {
         var contacts: [Contact] = []
         var bytes: Int = 0
+        // Reading a small book whole is cheaper than asking it about each account.
+        let known: Set<AccountID>? = try book.allAccounts(ifAtMost: 2 * accounts.count)
         for account in accounts where bytes < Limits.datasetBytesPerStep {
+            guard known?.contains(account) != false else {
+                contacts.append(Contact())
+                continue
+            }
             let found: Contact = try book.contact(
                 of: account, key: graph.key(account), in: name, withHistory: withHistory)
             contacts.append(found)

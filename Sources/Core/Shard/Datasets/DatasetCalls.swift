@@ -105,23 +105,25 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
         -> AnsweredPage
     {
         var (page, addedBytes): (AnsweredPage, Int) = (AnsweredPage(rows: [], next: next), 0)
-        for row in rows {
+        page.rows.reserveCapacity(rows.count)
+        for (row, user) in try zip(rows, users.find(rows.map { $0.user?.screenName })) {
             if let asOf, let addedAt = row.addedAt, asOf < addedAt { continue }
             guard addedBytes < Limits.datasetBytesPerStep else {
                 return AnsweredPage(rows: page.rows, next: row.number)
             }
-            var answered: AnsweredRow = try answer(to: row, of: part, asOf: asOf)
+            var answered: AnsweredRow = try answer(to: row, at: user, of: part, asOf: asOf)
             try contacts.complete(&answered, in: part)
-            page.rows.append(answered)
             addedBytes += answered.profile.utf8.count + (answered.facts.filed?.note.text.utf8.count ?? 0)
+            page.rows.append(answered)
         }
         return page
     }
 
-    private func answer(to row: DatasetRow, of part: DatasetPart, asOf: Timestamp?) throws -> AnsweredRow {
+    private func answer(to row: DatasetRow, at user: UserRow?, of part: DatasetPart, asOf: Timestamp?) throws
+        -> AnsweredRow
+    {
         var answered = AnsweredRow(number: row.number, cells: row.cells, answer: nil)
         guard var named = row.user else { return answered }
-        let user: UserRow? = try users.find(named.screenName)
         named.screenName = row.writtenName ?? named.screenName
         answered.answer = AccountAnswer(user: named, flags: [.notChecked])
         let questions: [Question] = asOf.flatMap { part.terms?.questions(asOf: $0) } ?? part.questions

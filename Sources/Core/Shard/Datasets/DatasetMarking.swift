@@ -36,8 +36,11 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
         for moment in [part.scheduledAt, terms?.recheckedUpTo].compactMap(\.self) { part.makeStale(upTo: moment) }
         let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
         if context.version.includes(.accounts) {
+            var newUsers = NewUserAdoption(into: part, lane: lane, stores: stores)
             // One row at a time, because an earlier row can change which user a name belongs to.
-            for row in rows { try adopt(row, lane: lane, into: &part) }
+            for row in rows where try newUsers?.adopt(row, into: &part) != true {
+                try adopt(row, lane: lane, into: &part)
+            }
         } else {
             try adopt(rows, lane: lane, into: &part)
         }

@@ -152,13 +152,12 @@ struct DatasetNeeds: UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
             context.version.includes(.jobs) && (user.marks.contains(.unboundRows) || !observations.revertMarks.isEmpty)
         let row: RowUser? = isUnusual ? try datasets.tables.rowUser(firstRow, of: part.id) : nil
         if let row, try isLost(row, at: user) { return (.otherAccount, figures) }
-        let read: [Question: Findings] = try part.questions.reduce(into: [:]) {
-            $0[$1] = try observations.findings(of: user, on: $1)
+        let read: AnswerReader.ReadFindings = try part.questions.map {
+            ($0, try observations.findings(of: user, on: $0))
         }
         let lastCheck: QuestionAnswer? =
             try context.version.includes(.reach) ? answers.lastCheck(of: user, read: read) : nil
-        for question in part.questions {
-            let findings: Findings = read[question] ?? Findings()
+        for (question, findings) in read {
             // If an earlier answer is fresh enough, this dataset does not wait for a check that another dataset has
             // started.
             let isOrdered: Bool =

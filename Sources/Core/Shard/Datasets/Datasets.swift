@@ -33,6 +33,8 @@ final class Datasets {
     private var doubted: Set<Int64> = []
     /// Whether a task has ever become unwanted while it was leased. Only then must ending leases be examined.
     private var watchesLeases: Bool
+    /// Whether ``NewUserAdoption`` is used. Only a test turns it off.
+    var adoptsNewUsersDirectly: Bool = true
 
     init(_ context: ShardContext, channels: Channels, users: UsersTable, identities: Identities) throws {
         let sql: StatementCache = context.sql
@@ -106,6 +108,15 @@ final class Datasets {
         guard context.version.includes(.jobs) || user.marks.contains(.aliases) else { return }
         save(part)
         noteChange(ofUser: user.uid)
+    }
+
+    /// Adds an account with its first row, and with a standing that is already true of the tasks that it has just got.
+    func addCounted(_ account: DatasetAccount, to part: inout DatasetPart) throws {
+        try tables.addMember(account.uid, row: account.firstRow, of: part.id)
+        try tables.save(account)
+        part.progress.rows += 1
+        part.progress.count(account.standing, 1)
+        changedUsers.remove(account.uid)
     }
 
     /// Binds the user's unbound rows to it, and returns them.

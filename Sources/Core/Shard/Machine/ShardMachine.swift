@@ -59,6 +59,9 @@ package final class ShardMachine {
     /// Replaces the standard rules.
     package func follow(_ rules: any ShardRules) { context.rules = rules }
 
+    /// For the test that compares ``NewUserAdoption`` with the general rules.
+    package func adoptByGeneralRulesOnly() { parts.datasets.adoptsNewUsersDirectly = false }
+
     /// Statements run on the shard's file since it was opened.
     package var statements: UInt64 { file.connection.statements }
 

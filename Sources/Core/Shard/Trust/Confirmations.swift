@@ -32,7 +32,7 @@ final class Confirmations {
         try sql.value("SELECT network FROM lease_networks WHERE service = ? AND lease = ?", service, lease.number)
     }
 
-    /// How many clients that may confirm each other have had leases lately, up to ``TrustLimits/crowd``. The stricter rules
+    /// How many clients that may confirm each other have had leases lately, up to ``TrustLimits/countedCrew``. The stricter rules
     /// against collusion need a crowd: they would stall a few volunteers.
     ///
     /// - Parameter crew: the clients of the whole cluster. They are taken to share networks as much as those seen here.

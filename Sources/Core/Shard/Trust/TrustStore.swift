@@ -31,7 +31,7 @@ final class TrustStore {
         try context.store("reviews", keys.map(\.rawValue))
     }
 
-    /// How many clients work for a service, up to ``TrustLimits/crowd``. One shard sees too few leases to tell that alone.
+    /// How many clients work for a service, up to ``TrustLimits/countedCrew``. One shard sees too few leases to tell that alone.
     func independentClients(in service: Service) throws -> Int {
         let crew: Int = service.settings.trust == .sampled ? statuses.crewSize(at: context.now) : 0
         return try confirmations.independentClients(in: service, crew: crew)

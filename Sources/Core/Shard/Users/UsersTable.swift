@@ -104,6 +104,22 @@ final class UsersTable {
         try sql.first("SELECT * FROM users WHERE name = ?", name, read: user)
     }
 
+    /// Finds many users. Those that were added in this order are read together, which saves a search of the index for each.
+    func find(_ names: [ScreenName?]) throws -> [UserRow?] {
+        var following: ArraySlice<UserRow> = []
+        var previous: Int64?
+        return try names.enumerated().map { place, name in
+            guard let name else { return nil }
+            if following.first?.name == name { return following.popFirst() }
+            guard let user = try find(name) else { return nil }
+            if following.isEmpty, previous == user.uid - 1 {
+                following = try users(user.uid + 1...Int64.max, limit: names.count - place - 1)[...]
+            }
+            previous = user.uid
+            return user
+        }
+    }
+
     func find(uid: Int64) throws -> UserRow? { try sql.first("SELECT * FROM users WHERE uid = ?", uid, read: user) }
 
     /// Whether any user has a key of the form `id:ID`.

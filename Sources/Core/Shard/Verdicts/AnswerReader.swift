@@ -4,6 +4,8 @@ import Values
 
 /// Answers questions about accounts from what clients have found.
 struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph, UsesIdentities {
+    typealias ReadFindings = [(question: Question, findings: Findings)]
+
     let stores: Stores
 
     private var currentName: CurrentName { CurrentName(stores: stores) }
@@ -19,7 +21,7 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
         guard let reference = user.reference else { return nil }
         var answer = AccountAnswer(user: reference)
         var state = AccountState()
-        var read: [Question: Findings] = [:]
+        var read: ReadFindings = []
         /// The user's own last result.
         var last: Observation?
         /// When a check last found it under its own name.
@@ -37,8 +39,8 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
                     try answer.user.accountID ?? shown.row.account
                     ?? findings.lastDecision { $0.row.account != nil }?.row.account
             }
-            read[question] = findings
-            state.answers[question] =
+            read.append((question, findings))
+            state[question] =
                 try asOf == nil
                 ? latestAnswer(to: question, about: user, findings) : self.answer(to: question, about: user, findings)
         }
@@ -63,21 +65,26 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
     /// The last check, for any question, that has shown whether the account is there. Aliases count only for the present.
     ///
     /// - Parameter read: the findings that the caller has already.
-    func lastCheck(of user: UserRow, asOf: Timestamp? = nil, read: [Question: Findings] = [:]) throws -> QuestionAnswer?
-    {
+    func lastCheck(of user: UserRow, asOf: Timestamp? = nil, read: ReadFindings = []) throws -> QuestionAnswer? {
         let aliases: [QuestionAnswer] = try asOf == nil ? identities.aliases(of: user).flatMap(\.state.answers) : []
         let own: QuestionAnswer? = try lastOwnCheck(of: user, asOf: asOf, read: read).map { .init(presenceIn: $0) }
         return aliases.filter { $0.verdict != .unknown }.newest(after: own?.checkedAt) ?? own
     }
 
-    func lastOwnCheck(of user: UserRow, asOf: Timestamp?, read: [Question: Findings] = [:]) throws -> Observation? {
-        try Question.allCases.compactMap { question -> Observation? in
-            guard let platform = user.name?.platform, queues.counts[question.service(on: platform)] != nil else {
-                return nil
-            }
-            return try (read[question] ?? observations.findings(of: user, on: question, asOf: asOf))
-                .lastDecision { $0.row.verdict != .unknown }
-        }.max { $0.at < $1.at }
+    func lastOwnCheck(of user: UserRow, asOf: Timestamp?, read: ReadFindings = []) throws -> Observation? {
+        guard let platform = user.name?.platform else { return nil }
+        func showsPresence(_ result: Observation) -> Bool { result.row.verdict != .unknown }
+        var last: Observation?
+        for question in Question.allCases where queues.services.contains(question.service(on: platform)) {
+            let found: Observation? =
+                if let place = read.firstIndex(where: { $0.question == question }) {
+                    try read[place].findings.lastDecision(where: showsPresence)
+                } else {
+                    try observations.findings(of: user, on: question, asOf: asOf).lastDecision(where: showsPresence)
+                }
+            if let found, last.map({ $0.at < found.at }) ?? true { last = found }
+        }
+        return last
     }
 
     /// Whether no check had found the user's account by that time. The account that was found later may have had

@@ -40,7 +40,8 @@ struct CheckReader {
         guard let last = upcoming else { return nil }
         let status: TaskStatus = try store.tasks.status(of: last)
         var tasks: [ObservedTask] = [try store.observed(status)]
-        upcoming = try store.tasks.task(before: store.tasks.table.task(last))
+        let isFirst: Bool = status.bucket?.bucket.hasEarlier == false
+        upcoming = isFirst ? nil : try store.tasks.task(before: store.tasks.table.task(last))
         while let key = upcoming, case let earlier = try store.tasks.status(of: key), earlier.outcome == .moved {
             tasks.insert(try store.observed(earlier), at: 0)
             upcoming = try store.tasks.task(before: store.tasks.table.task(key))

@@ -16,7 +16,7 @@ struct Findings {
     private var isContested: Bool = false
     /// Whether all its clients are quarantined.
     private var isDiscredited: Bool = false
-    /// Reads the decisions, starting with `decision`.
+    /// Reads the decisions before `decision`; `nil` if there are none.
     private var past: DecisionReader?
 
     /// Nothing is known.
@@ -27,17 +27,27 @@ struct Findings {
     /// - Parameter asOf: ignores later observations.
     init(of user: UserRow, for service: ServiceName, asOf: Timestamp? = nil, in store: ObservationStore) throws {
         var reader = try DecisionReader(of: user, for: service, asOf: asOf, in: store)
-        var checks: [Check] = []
-        while reader.pending.isEmpty, let check = try reader.readCheck() { checks.append(check) }
-        for check in checks.reversed() { take(check, store.statuses) { $0.counts(for: user, asOf: asOf) } }
+        var isLatest: Bool = true
+        while decision == nil, let check = try reader.readCheck() {
+            let (laterConditional, laterUndecided) = (conditional, undecided)
+            let replaced: [Observation] = take(check, store.statuses) { $0.counts(for: user, asOf: asOf) }
+            conditional = laterConditional ?? conditional
+            if isLatest { state = check.state } else { undecided = laterUndecided }
+            isLatest = false
+            guard let decision, !replaced.isEmpty || !reader.isAtEnd else { continue }
+            reader.goOn(after: decision, with: replaced)
+            past = reader
+        }
         // A vote that came after the verdict of its check waits for nothing.
         if state == .done { undecided = [] }
-        past = reader
     }
 
-    private mutating func take(_ check: Check, _ statuses: TrustStatuses, counting counts: (Observation) -> Bool) {
+    /// Returns the check's decisions before its last one, oldest first.
+    private mutating func take(_ check: Check, _ statuses: TrustStatuses, counting counts: (Observation) -> Bool)
+        -> [Observation]
+    {
         var quorum = Quorum()
-        (undecided, state) = ([], check.state)
+        var replaced: [Observation] = []
         for task in check.tasks {
             for observation in task.observations where counts(observation) {
                 if let agreeing = quorum.add(observation, redundancy: task.redundancy) {
@@ -45,6 +55,7 @@ struct Findings {
                         !statuses.quarantined.isEmpty
                         && agreeing.allSatisfy { statuses.quarantined.contains($0.client) }
                     isContested = statuses.areContested(agreeing.lazy.map(\.client))
+                    if let decision { replaced.append(decision) }
                     (decision, conditional, undecided) = (observation, nil, [])
                 } else if observation.row.isConditional {
                     conditional = observation
@@ -53,13 +64,15 @@ struct Findings {
                 }
             }
         }
+        return replaced
     }
 
     /// Searches the decisions, newest first. Of a streak of equal ones, `isWanted` may see only the newest and the oldest.
     func lastDecision(where isWanted: (Observation) -> Bool) throws -> Observation? {
-        var reader: DecisionReader? = past
-        while let decision = try reader?.next() {
-            if isWanted(decision) { return decision }
+        if let decision, isWanted(decision) { return decision }
+        guard var reader = past else { return nil }
+        while let earlier = try reader.next() {
+            if isWanted(earlier) { return earlier }
         }
         return nil
     }
@@ -94,7 +107,7 @@ private struct DecisionReader {
     private let asOf: Timestamp?
     private var checks: CheckReader
     /// The decisions of the last check that was read and that ``next()`` has not returned, oldest first.
-    private(set) var pending: [Observation] = []
+    private var pending: [Observation] = []
     /// The tasks that were read since `streak` was brought up to date.
     private var passed: Set<TaskKey> = []
     /// The streak of the last check that was read. The outer `nil` means that it was not looked up yet.
@@ -111,22 +124,33 @@ private struct DecisionReader {
         checks = CheckReader(upTo: try store.tasks.latest(of: user, service: service), in: store)
     }
 
+    var isAtEnd: Bool { checks.isAtEnd }
+
+    /// The next check, for a caller that works out its decisions itself.
     mutating func readCheck() throws -> Check? {
         guard let check = try checks.next() else { return nil }
-        take(check)
+        notePassing(check)
         return check
+    }
+
+    /// Takes the decisions of the last check that was read, of which the caller has the newest.
+    mutating func goOn(after newest: Observation, with earlier: [Observation]) {
+        lastReturned = newest
+        pending = earlier
     }
 
     mutating func next() throws -> Observation? {
         while pending.isEmpty {
-            guard try skipStreak() || readCheck() != nil else { return nil }
+            if try skipStreak() { continue }
+            guard let check = try readCheck() else { return nil }
+            pending = decisions(of: check)
         }
         lastReturned = pending.popLast()
         return lastReturned
     }
 
-    private mutating func take(_ check: Check) {
-        pending = decisions(of: check)
+    private mutating func notePassing(_ check: Check) {
+        guard !isAtEnd else { return }
         for task in check.tasks { passed.insert(task.key) }
     }
 
@@ -149,7 +173,8 @@ private struct DecisionReader {
             return false
         }
         checks = beyond
-        take(check)
+        notePassing(check)
+        pending = decisions(of: check)
         return true
     }
 }

@@ -166,7 +166,9 @@ extension ObservationRow {
         followsChecker = head.has(Head.followsChecker)
         (needsSecond, isFinal) = (more.has(More.needsSecond), more.has(More.isFinal))
         if more.has(More.hasIgnored) { ignored = try reader.take() }
-        if more.has(More.hasAccount) { account = try reader.take(AccountID.self) }
+        if more.has(More.hasAccount) {
+            box = try .present(Rare(ignored: ignored, account: reader.take(AccountID.self)))
+        }
         hasOwnName = more.has(More.hasOwnName)
         if more.has(More.hasOtherName) { foundName = try .other(reader.take()) }
         if head.has(Head.hasTime) {

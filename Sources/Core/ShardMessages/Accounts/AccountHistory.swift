@@ -131,7 +131,7 @@ package struct AccountHistory: Sendable {
                 answer.listsOfAliases.insert(question)
                 if last?.user == 0 { found.length = question == .followings ? answer.followings : answer.followers }
             }
-            state.answers[question] = found
+            state[question] = found
         }
         answer.flags.subtract([.notChecked, .optedOut, .protected, .suspended, .nonexistent, .listSkipped])
         answer.checkedAt = nil

@@ -7,20 +7,34 @@ import Values
 /// opted out replaces the older answers to the other questions.
 package struct AccountState {
     /// The last answer to each question of the dataset.
-    package var answers: [Question: QuestionAnswer] = [:]
+    private var dm: QuestionAnswer?, followings: QuestionAnswer?, followers: QuestionAnswer?
     /// The last check, for any question, that has shown whether the account exists and is visible.
     package var lastCheck: QuestionAnswer?
 
-    package init(answers: [Question: QuestionAnswer] = [:], lastCheck: QuestionAnswer? = nil) {
-        self.answers = answers
-        self.lastCheck = lastCheck
+    package init(lastCheck: QuestionAnswer? = nil) { self.lastCheck = lastCheck }
+
+    package subscript(question: Question) -> QuestionAnswer? {
+        get {
+            switch question {
+            case .dm: dm
+            case .followings: followings
+            case .followers: followers
+            }
+        }
+        set {
+            switch question {
+            case .dm: dm = newValue
+            case .followings: followings = newValue
+            case .followers: followers = newValue
+            }
+        }
     }
 
     package func fill(_ row: inout AccountAnswer) {
-        for question in answers.keys {
+        for question in Question.allCases {
             guard let answer = answer(to: question) else { continue }
             row.flags.formUnion(answer.flags)
-            row.checkedAt = [row.checkedAt, answer.checkedAt].compactMap(\.self).min()
+            if let at = answer.checkedAt { row.checkedAt = min(row.checkedAt ?? at, at) }
             switch question {
             case .dm:
                 row.verdict = answer.verdict
@@ -29,18 +43,18 @@ package struct AccountState {
             case .followings: row.followings = answer.length
             case .followers: row.followers = answer.length
             }
-            if answers[.dm] == nil, let word = answer.verdict.flatMap({ AnswerFlag(rawValue: $0.name) }) {
+            if dm == nil, let word = answer.verdict.flatMap({ AnswerFlag(rawValue: $0.name) }) {
                 row.flags.insert(word)
             }
         }
     }
 
     private func answer(to question: Question) -> QuestionAnswer? {
-        guard let answer = answers[question] else { return nil }
+        guard let answer = self[question] else { return nil }
         if let absence = lastCheck?.absence(replacing: answer) { return absence }
         let isBack: Bool =
             question != .dm && answer.isAbsent && lastCheck?.isAbsent == false
-            && Array(answers.values).newest(after: answer.checkedAt)?.isAbsent == false
+            && [dm, followings, followers].compactMap(\.self).newest(after: answer.checkedAt)?.isAbsent == false
         // The account has come back after an absence, and its list has not been read since.
         return isBack ? QuestionAnswer(checkedAt: answer.checkedAt, flags: [.notChecked]) : answer
     }

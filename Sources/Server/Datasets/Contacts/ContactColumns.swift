@@ -12,12 +12,12 @@ package struct ContactColumns: Sendable {
         /// The cell has more than a tick, but is no certain date.
         case unclear
 
-        private static let noWords: Set<String> = ["", "no", "false", "0", "-"]
+        private static let noWords: Set<String> = ["no", "false", "0", "-"]
         private static let yesWords: Set<String> = ["yes", "true", "1", "x", "✓", "✔"]
 
         init(_ cell: String) {
-            let text: String = cell.trimmingCharacters(in: .whitespacesAndNewlines)
-            if Self.noWords.contains(text.lowercased()) {
+            let text: String = cell.isEmpty ? "" : cell.trimmingCharacters(in: .whitespacesAndNewlines)
+            if text.isEmpty || Self.noWords.contains(text.lowercased()) {
                 self = .notContacted
             } else if Self.yesWords.contains(text.lowercased()) {
                 self = .contacted(at: nil)

@@ -29,6 +29,22 @@ struct ContactTests {
         #expect(note.text == merged)
     }
 
+    @Test("a book that is read whole answers like one that is too large for that")
+    func smallAndLargeBook() throws {
+        let world = try world()
+        try world.add(from: nil)
+        try world.edit("amy", NoteEdit(contacted: true, text: "first"))
+        try world.edit("ben", NoteEdit(text: "emptied"))
+        try world.edit("ben", NoteEdit(text: ""))
+        try world.edit("cat", NoteEdit(isMarked: true))
+        let names = ["amy", "ben", "cat", "dan"]
+        let options = ContactQuery.Options(withHistory: true, waitsForFiles: false)
+        let together = try world.ask(.contacts(names.map(ReachWorld.id), in: DatasetName("people"), options))
+        let alone = try names.map(world.contact)
+        #expect(together == .contacts(alone))
+        #expect(alone.map { $0 == Contact() } == [false, false, false, true])
+    }
+
     @Test("a revision never falls, and an edit that would replace an unseen text changes nothing")
     func revisions() throws {
         let world = try world()
@@ -164,7 +180,7 @@ struct ContactTests {
         #expect(try accounts(after: 3) == [])
     }
 
-    @Test("with 100,000 ticks in the cluster, a page of the table takes the statements that it takes without them")
+    @Test("with 100,000 ticks in the cluster, a page of the table takes the statements that it takes with ten")
     func cost() throws {
         let world = try world()
         try world.add(from: nil)
@@ -180,13 +196,20 @@ struct ContactTests {
         let without = try statementsForPage()
         try world.edit("amy", NoteEdit(contacted: true, text: "hello"))
         // Applying so many commands would take too long, so the first tick is copied.
-        try world.shards[1].file.connection.execute(
-            """
-            WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 100000)
-            INSERT INTO dataset_notes SELECT iif(n % 2, 'people', 'other'), 'did:plc:p' || n, n, note
-            FROM numbers, dataset_notes
-            """)
-        #expect(try statementsForPage() == without)
+        func addTicks(_ numbers: ClosedRange<Int>) throws {
+            try world.shards[1].file.connection.execute(
+                """
+                WITH RECURSIVE numbers(n) AS (
+                    SELECT \(numbers.lowerBound) UNION ALL SELECT n + 1 FROM numbers WHERE n < \(numbers.upperBound))
+                INSERT INTO dataset_notes SELECT iif(n % 2, 'people', 'other'), 'did:plc:p' || n, n, note
+                FROM numbers, (SELECT note FROM dataset_notes LIMIT 1)
+                """)
+        }
+        try addTicks(1...10)
+        let withFew = try statementsForPage()
+        try addTicks(11...100_000)
+        #expect(try statementsForPage() == withFew)
+        #expect(withFew == without + 4, "two for each of its accounts")
     }
 }
 

@@ -1,0 +1,101 @@
+import SeededRandom
+import Shard
+import ShardMessages
+import TestConditions
+import Testing
+import Values
+
+@Suite("New users are adopted directly")
+struct NewUserAdoptionTests {
+    private static let names = (1...40).map { "user\($0)" }
+
+    /// Some names that the platform has now or had before, some with their ids or a wrong one, and some invalid rows.
+    private static func rows(using random: inout SplitMix64) -> [String] {
+        (0..<12).map { _ in
+            let number = Int.random(in: 1...names.count, using: &random)
+            return switch Int.random(in: 0..<10, using: &random) {
+            case 0: ""
+            case 1: "id:\(number)"
+            case 2: "user\(number)=\(number)"
+            case 3: "user\(number)=\(Int.random(in: 1...names.count, using: &random))"
+            case 4: "renamed\(number)"
+            default: "user\(number)"
+            }
+        }
+    }
+
+    private func upload(as dataset: String, to shards: Shards, using random: inout SplitMix64) throws {
+        let questions = [[Question.dm], [.followings], [.dm, .followings], Question.allCases]
+        var change = DatasetChange(questions: try #require(questions.randomElement(using: &random)))
+        change.details = Bool.random(using: &random)
+        change.maxAgeSeconds = Bool.random(using: &random) ? 60 : nil
+        let terms = DatasetTerms(change, at: shards.now)
+        let lane: Lane = Bool.random(using: &random) ? .urgent : .normal
+        let record = try shards.store(Self.rows(using: &random), as: dataset)
+        for shard in shards.ids { while try shards.step(.adoptUnder(terms, record.id, lane), at: shard).next != nil {} }
+        try shards.step(.publish(record, replacing: false))
+    }
+
+    /// Uploads between checks, renames, reverts, ticks, deletions and blocks.
+    private func history(seed: UInt64) throws -> Shards {
+        var random = SplitMix64(seed: seed)
+        let world = try AccountWorld(Self.names, shards: 2)
+        for round in 0..<8 {
+            try upload(as: "list\(round)", to: world.shards, using: &random)
+            let number = Int.random(in: 1...Self.names.count, using: &random)
+            switch Int.random(in: 0..<6, using: &random) {
+            case 0: world.accounts[number]?.name = "renamed\(number)"
+            case 1: try world.work(world.eve)
+            case 2: try world.shards.revert(world.eve)
+            case 3: try world.delete("user\(number)", blocking: Bool.random(using: &random))
+            case 4:
+                let dataset = try #require(DatasetName("list\(round)"))
+                let account = try #require(AccountWorld.id(number))
+                // A deleted account takes no tick.
+                _ = try? world.shards.step(.reach(.edit(dataset, account, NoteEdit(contacted: true))))
+            default: try world.work(world.ann, .followings)
+            }
+            if Bool.random(using: &random) { try world.work() }
+        }
+        return world.shards
+    }
+
+    @Test("after every entry, a replica that knows only the general rules has the same tables")
+    func sameAsGeneralRules() throws {
+        try Seeds.each(12, from: 1) { seed in
+            let shards = try history(seed: seed)
+            var saved = 0
+            for id in shards.ids {
+                let direct = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
+                let general = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
+                general.adoptByGeneralRulesOnly()
+                for (index, entry) in shards.logs[id, default: []].enumerated() {
+                    for replica in [direct, general] { _ = try replica.apply([(UInt64(index + 1), 1, entry)]) }
+                    try #require(try direct.query(.digest) == general.query(.digest), "entry \(index + 1)")
+                }
+                saved += Int(general.statements) - Int(direct.statements)
+            }
+            try Seeds.requireActivity(saved > 50, "\(saved) statements saved")
+        }
+    }
+
+    @Test("a row is added with five statements and read with fewer than one")
+    func statements() throws {
+        let world = try AccountWorld((1...1000).map { "user\($0)" }, shards: 1)
+        let shards = world.shards
+        let record = try shards.store((1...1000).map { "user\($0)" })
+        func statements(of work: () throws -> Void) rethrows -> UInt64 {
+            let before = shards[1].statements
+            try work()
+            return shards[1].statements - before
+        }
+        let terms = DatasetTerms(DatasetChange(questions: [.dm]), at: shards.now)
+        let adopting = try statements { while try shards.step(.adoptUnder(terms, record.id, .normal)).next != nil {} }
+        #expect(adopting < 4200, "the fifth has stored the row")
+        try shards.step(.publish(record, replacing: false))
+        try world.work()
+        var rows: [AnsweredRow] = []
+        #expect(try statements { rows = try shards.table(record.id) } < 100)
+        #expect(rows.count { $0.answer?.verdict == .dm } == 1000)
+    }
+}
