@@ -70,16 +70,10 @@ extension Call {
         Self(ShowDatasetWaits()) { $0.$name = name }
     }
 
-    /// Counts, as `matching`, the rows of an export that are flagged `demo`, and gives the first of them.
-    package static func madeUpRows(
-        _ name: String, only: String? = nil, changedSince: String? = nil, notContacted: Bool = false,
-        glimpse: Bool = false
-    ) -> Self where Answer == DatasetView {
-        let view: ViewDataset = ViewDataset(
-            only: only, notContacted: notContacted, flags: AnswerFlag.demo.rawValue, glimpse: glimpse)
-        return Self(view, waitSeconds: secondsForAllRows) {
+    /// Counts, as `matching`, the rows that are flagged `demo`, and gives the first of them.
+    package static func madeUpRows(_ name: String, glimpse: Bool = false) -> Self where Answer == DatasetView {
+        Self(ViewDataset(flags: AnswerFlag.demo.rawValue, glimpse: glimpse), waitSeconds: secondsForAllRows) {
             $0.$name = name
-            $0.$changedSince = changedSince
         }
     }
 }
@@ -154,9 +148,11 @@ package struct DatasetView: Model {
     package var leftOut: LeftOut?
     package var byContact: ByContact?
     package var outdatedSince: Date?
+    package var preparedRows: Int?
 
     package static let schemaNote: String =
         "added: the heading of each added column; groupTitles: the values of the parameter group; flags: of all rows; "
+        + "preparedRows: in a glimpse, how far the node is while it reads all rows for a view; "
         + "offset: how many matching rows come before these; "
         + "outdatedSince: answers that came after this time may be missing from the counts and the choice of rows, while a large dataset is being checked"
     package init() {}

@@ -121,6 +121,7 @@ package struct ExportDataset: APIOperation {
     @QueryItem(note: ExportDataset.onlyNote) package var only: String? = nil
     @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
     @QueryItem(note: ExportDataset.notContactedNote) package var notContacted: Bool = false
+    @QueryItem(note: ExportCounts.note) package var counts: Bool = false
 }
 
 package struct ListDatasetRows: APIOperation {
@@ -145,6 +146,7 @@ package struct ExportDatasetGraph: APIOperation {
     @QueryItem(note: "graphml if not given") package var format: GraphFormat? = nil
     @QueryItem(note: "now if not given") package var asOf: Timestamp? = nil
     @QueryItem(note: "true: only the dataset's own accounts") package var within: Bool = false
+    @QueryItem(note: ExportCounts.note) package var counts: Bool = false
 }
 
 package struct RecheckDataset: APIOperation {
@@ -257,24 +259,6 @@ extension Call {
     ) -> Self where Answer == Done {
         Self(ExportDataset(only: only, notContacted: notContacted)) {
             ($0.$name, $0.$format, $0.$changedSince) = (name, format, changedSince)
-        }
-    }
-
-    /// Counts, as `matching`, the rows that an export leaves out only because they are doubtful.
-    package static func doubtfulRows(_ name: String, only: String, changedSince: String?) -> Self
-    where Answer == DatasetView {
-        Self(ViewDataset(only: only, flags: AnswerFlag.doubtful.rawValue, limit: 0), waitSeconds: secondsForAllRows) {
-            $0.$name = name
-            $0.$changedSince = changedSince
-        }
-    }
-
-    /// Counts, as `leftOut`, the rows that an export leaves out because of a tick or a mark.
-    package static func contactedRows(_ name: String, only: String?, changedSince: String?, notContacted: Bool) -> Self
-    where Answer == DatasetView {
-        Self(ViewDataset(only: only, notContacted: notContacted, limit: 0), waitSeconds: secondsForAllRows) {
-            $0.$name = name
-            $0.$changedSince = changedSince
         }
     }
 

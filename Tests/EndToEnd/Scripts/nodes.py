@@ -105,7 +105,9 @@ def relayed(node, before, edit):
             answer, content = node.exchange(self.command, self.path, body, dict(self.headers))
             content = edit(self.path, content)
             self.send_response_only(answer.status)
-            self.send_header("Content-Type", answer.getheader("Content-Type"))
+            for name in ("Content-Type", "Dmcheck-End-Mark"):
+                if value := answer.getheader(name):
+                    self.send_header(name, value)
             self.send_header("Content-Length", len(content))
             self.end_headers()
             self.wfile.write(content)

@@ -43,7 +43,7 @@ class MadeUpRows(unittest.TestCase):
     def setUp(self):
         stack = contextlib.ExitStack()
         self.addCleanup(stack.close)
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.folder = folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.node = stack.enter_context(Node(folder / "node", "--insecure-http", "--shards", "1"))
         self.node.call("PUT", "/v1/services/dmcheck-bluesky", {"bucketSize": 20})
         people = folder / "people.csv"
@@ -66,10 +66,28 @@ class MadeUpRows(unittest.TestCase):
         succeed("client", "revert", "8", *self.access)
         self.assertNotIn("made up", self.show())
 
-    def test_only_an_export_reads_the_table_again_if_the_copy_has_no_made_up_rows(self):
+    def test_an_export_has_the_present_count_although_the_copy_has_no_made_up_rows(self):
         for _ in range(2):
             self.assertNotIn("made up", self.show())
         self.assertEqual(self.copy.downloads, 0)
         make_up_bucket(self.node, 7)
         exported = succeed("dataset", "export", "people", *self.access)
         self.assertRegex(exported.stderr, "(?s)20 exported rows are made up.*client revert 7")
+
+    def test_a_download_reads_the_rows_once_and_leaves_the_counts_out_of_the_file(self):
+        make_up_bucket(self.node, 7)
+        paths = []
+        with relayed(self.node, paths.append, lambda _, content: content) as access:
+            for words in (["export"], ["export", "--only", "dm", "--not-contacted"], ["export", "-o", self.folder / "a.xlsx"], ["graph"]):
+                self.assertRegex(succeed("dataset", words[0], "people", *words[1:], *access).stderr, "20 (exported )?rows are made up")
+        self.assertEqual([path for path in paths if "/view" in path], [])
+        exported = succeed("dataset", "export", "people", "--format", "ndjson", *self.access).stdout
+        self.assertEqual(list(map(json.loads, exported.splitlines())), self.node.lines("GET", "/v1/datasets/people/export?format=ndjson"))
+
+    def test_a_node_that_does_not_know_the_counts_is_asked_in_the_earlier_way(self):
+        make_up_bucket(self.node, 7)
+        exchange = self.node.exchange
+        self.node.exchange = lambda method, path, *rest: exchange(method, path.replace("counts=true", "counts=unknown"), *rest)
+        exported = succeed("dataset", "export", "people", *self.access)
+        self.assertEqual(len(exported.stdout.splitlines()), 41)
+        self.assertRegex(exported.stderr, "(?s)20 rows are made up.*client revert 7")

@@ -158,40 +158,22 @@ struct DatasetCommand: AsyncParsableCommand {
             let call = CheckClient.Call.exportDataset(
                 name, format: chosen.rawValue, only: verdicts.only,
                 changedSince: changedSince?.text, notContacted: notContacted)
-            // A workbook is compressed, so it cannot be searched.
-            let search: MadeUpRows.FlagSearch? = chosen == .xlsx ? nil : MadeUpRows.FlagSearch()
-            let dataset: Dataset = try await cluster.download(call, of: name, to: OutputFile(output), search: search)
-            await reportMadeUp(in: dataset, search: search)
-            // The table is written, so a failure to count is no error. An older node does not know the flags.
-            if verdicts.only != nil || notContacted { await reportContacted() }
-            guard let only = verdicts.only else { return }
-            let count: Int? = try? await cluster.connected {
-                try await $0.send(.doubtfulRows(name, only: only, changedSince: changedSince?.text)).matching
-            }
-            guard let count, count > 0 else { return }
-            Terminal.printError(
-                "--only has left out \(Wording.count(count, "doubtful row")); export without it to see them")
+            let (dataset, counts) = try await cluster.download(call, of: name, to: OutputFile(output), withCounts: true)
+            await MadeUpRows(cluster: cluster, dataset: dataset).report(counts, as: "exported row")
+            if let counts { reportLeftOut(counts) }
         }
 
-        private func reportMadeUp(in dataset: Dataset, search: MadeUpRows.FlagSearch?) async {
-            let call: CheckClient.Call<DatasetView> = .madeUpRows(
-                name, only: verdicts.only, changedSince: changedSince?.text, notContacted: notContacted)
-            let madeUp: MadeUpRows = MadeUpRows(cluster: cluster, dataset: dataset)
-            if let notice = await madeUp.notice(aboutExported: call, search: search) {
-                Terminal.printError("dmcheck: \(notice)")
-            }
-        }
-
-        private func reportContacted() async {
-            let call: CheckClient.Call<DatasetView> = .contactedRows(
-                name, only: verdicts.only, changedSince: changedSince?.text, notContacted: notContacted)
-            guard let counts = try? await cluster.answer(to: call).value.leftOut else { return }
+        private func reportLeftOut(_ counts: ExportCounts) {
             let reasons: [(count: Int, text: String)] = [
-                (counts.contacted, "contacted"), (counts.contactedElsewhere, "contacted in another dataset"),
-                (counts.doNotContact, "flagged doNotContact"),
+                (counts.leftOut.contacted, "contacted"),
+                (counts.leftOut.contactedElsewhere, "contacted in another dataset"),
+                (counts.leftOut.doNotContact, "flagged doNotContact"),
             ]
             let parts: [String] = reasons.filter { $0.count > 0 }.map { "\(Wording.count($0.count, "row")) \($0.text)" }
             if !parts.isEmpty { Terminal.printError("left out: \(parts.joined(separator: ", "))") }
+            guard counts.doubtful > 0 else { return }
+            Terminal.printError(
+                "--only has left out \(Wording.count(counts.doubtful, "doubtful row")); export without it to see them")
         }
     }
 
@@ -231,16 +213,14 @@ struct DatasetCommand: AsyncParsableCommand {
         func run() async throws {
             let call = CheckClient.Call.datasetGraph(
                 name, format: try chosenFormat().rawValue, asOf: asOf?.text, within: within)
-            let dataset: Dataset = try await cluster.download(call, of: name, to: OutputFile(output))
+            let (dataset, counts) = try await cluster.download(call, of: name, to: OutputFile(output), withCounts: true)
             if dataset.questions == ["dm"] {
                 Terminal.printError(
                     "dmcheck: the dataset does not ask for lists, so edges are missing; run \"dmcheck dataset set "
                         + "\(name) --ask followings\"")
             }
             if let advice = dataset.skippedListsAdvice { Terminal.printError("dmcheck: \(advice)") }
-            if let notice = await MadeUpRows(cluster: cluster, dataset: dataset).notice() {
-                Terminal.printError("dmcheck: \(notice)")
-            }
+            await MadeUpRows(cluster: cluster, dataset: dataset).report(counts, as: "row")
         }
     }
 
@@ -358,53 +338,5 @@ extension ClusterOptions {
         let chosen: TableFormat = try .chosen(format, for: output, option: "-o", usual: json ? .ndjson : .csv)
         guard chosen == .xlsx, output == nil, isatty(STDOUT_FILENO) == 1 else { return chosen }
         throw ValidationError("A workbook cannot be shown on a terminal; give -o FILE.xlsx.")
-    }
-
-    /// Writes a dataset's table or graph, and says so if answers are missing from it.
-    @discardableResult
-    fileprivate func download(
-        _ call: CheckClient.Call<Done>, of name: String, to file: OutputFile, search: MadeUpRows.FlagSearch? = nil
-    ) async throws -> Dataset {
-        let dataset: Dataset = try await StopSignals.cancelling(
-            or: CommandFailure("interrupted; the output is incomplete")
-        ) {
-            try await connected { client in
-                let dataset: Dataset = try await client.send(.dataset(name))
-                try await file.write { try await client.save(call, search: search, with: $0) }
-                return dataset
-            }
-        }
-        if dataset.done < dataset.accounts {
-            Terminal.printError(
-                "dmcheck: \(dataset.done) of \(dataset.accounts) accounts are done; see \"dmcheck dataset show \(name)\""
-            )
-        }
-        return dataset
-    }
-}
-
-extension ClusterClient {
-    /// Passes the body of a streamed answer to `write`.
-    func save(
-        _ call: CheckClient.Call<Done>, search: MadeUpRows.FlagSearch? = nil, with write: ([UInt8]) async throws -> Void
-    ) async throws {
-        var pieces = try await stream(call).makeAsyncIterator()
-        while true {
-            let piece: [UInt8]?
-            do { piece = try await pieces.next() } catch {
-                if (error as? ClientError) == .silentStream {
-                    throw CommandFailure(
-                        "the download is incomplete, because the connection went silent; check the network and the "
-                            + "node, and try again")
-                }
-                try await throwIfDamaged()
-                throw CommandFailure(
-                    "the download is incomplete, because the node stopped, the dataset was replaced, or the format "
-                        + "cannot hold it; see the node's log, and try again")
-            }
-            guard let piece else { return }
-            search?.read(piece)
-            try await write(piece)
-        }
     }
 }

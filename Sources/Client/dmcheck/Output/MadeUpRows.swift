@@ -1,7 +1,6 @@
 import CheckClient
 import CommandIO
 import Foundation
-import Synchronization
 import Values
 
 /// Says how many rows of a dataset have answers from the demo checker, and how to take those back.
@@ -9,13 +8,13 @@ struct MadeUpRows {
     let cluster: ClusterOptions
     let dataset: Dataset
 
-    /// Counting reads every row, which takes about three seconds for this many.
+    /// Counting reads every row, which takes about two seconds for this many.
     private static let rowsAlwaysCounted: Int = 100_000
 
     /// The notice about the whole dataset, or `nil` if no row is made up.
     func notice() async -> String? {
         guard await isWorthCounting() else { return nil }
-        return await notice(counting: .madeUpRows(dataset.name), isExport: false)
+        return await notice(counting: .madeUpRows(dataset.name))
     }
 
     /// The same for a command that must answer quickly. A cluster at its capacity would take long to read every row.
@@ -26,12 +25,13 @@ struct MadeUpRows {
         return "\(capacity)\nMeanwhile, only an export counts made-up rows (flag demo)."
     }
 
-    /// The notice about the rows of an export.
+    /// Prints the notice about a download.
     ///
-    /// - Parameter search: has read the export; `nil` if its format cannot be searched.
-    func notice(aboutExported rows: CheckClient.Call<DatasetView>, search: FlagSearch?) async -> String? {
-        guard search?.hasFoundWord ?? true else { return nil }
-        return await notice(counting: rows, isExport: true)
+    /// - Parameter counts: `nil` from a node of an earlier release. The notice is then about the whole dataset.
+    func report(_ counts: ExportCounts?, as noun: String) async {
+        let text: String? =
+            if let counts { await describe(counts.madeUp, noun, first: counts.madeUpAccounts) } else { await notice() }
+        if let text { Terminal.printError("dmcheck: \(text)") }
     }
 
     /// A very large dataset is counted only if one of its first rows is made up.
@@ -42,18 +42,17 @@ struct MadeUpRows {
     }
 
     /// The command has done its work by now, so a failure is only mentioned.
-    private func notice(counting call: CheckClient.Call<DatasetView>, isExport: Bool) async -> String? {
+    private func notice(counting call: CheckClient.Call<DatasetView>) async -> String? {
         do {
             var view: DatasetView = try await cluster.answer(to: call).value
-            // An outdated view may lack exported rows, or have reverted ones. The download also renews it.
-            if view.outdatedSince != nil, isExport || view.matching > 0 {
+            // An outdated view may have reverted rows. The download also renews it.
+            if view.outdatedSince != nil, view.matching > 0 {
                 let count: Int = try await countByDownloading(call)
                 guard count > 0 else { return nil }
                 view = try await cluster.answer(to: call).value
                 view.matching = count
             }
-            guard view.matching > 0 else { return nil }
-            return await describe(view, as: isExport ? "exported row" : "row")
+            return await describe(view.matching, "row", first: view.rows.compactMap(\.account))
         } catch let error as ClientError where error.kind == .notFound {
             // An older node cannot count them.
             return nil
@@ -73,19 +72,20 @@ struct MadeUpRows {
         }
     }
 
-    private func describe(_ view: DatasetView, as noun: String) async -> String {
-        let clients: [String] = (try? await findClients(thatMadeUp: view.rows.compactMap(\.account))) ?? []
+    private func describe(_ count: Int, _ noun: String, first accounts: [String]) async -> String? {
+        guard count > 0 else { return nil }
+        let clients: [String] = (try? await findClients(thatMadeUp: accounts)) ?? []
         // While accounts wait, more answers may have arrived between the command's output and the count.
-        let amount: String = (dataset.waiting > 0 ? "about " : "") + Wording.count(view.matching, noun)
+        let amount: String = (dataset.waiting > 0 ? "about " : "") + Wording.count(count, noun)
         var lines: [String] = [
-            "\(amount) \(view.matching == 1 ? "is" : "are") made up (flag demo): "
+            "\(amount) \(count == 1 ? "is" : "are") made up (flag demo): "
                 + "a volunteer ran the demo checker, which asks no platform.",
             "Stop it if it is still running. To let a real checker do these accounts, take the results back:",
         ]
         let commands: [String] =
             clients.isEmpty ? ["client list", "client revert ID"] : clients.map { "client revert \($0)" }
         lines += commands.map { "  " + cluster.advice($0).shown() }
-        if !clients.isEmpty, view.matching > view.rows.count {
+        if !clients.isEmpty, count > accounts.count {
             lines.append(
                 "Other clients may have made up results too. Run this command again after the revert.")
         }
@@ -104,24 +104,6 @@ struct MadeUpRows {
                 if let last { clients.insert(last) }
             }
             return clients.sorted()
-        }
-    }
-
-    /// Looks for the flag's word in a download. An export that lacks the word needs no count.
-    final class FlagSearch: Sendable {
-        private static let word: Data = Data(AnswerFlag.demo.rawValue.utf8)
-        /// The end of the last piece is kept, because the word may span two pieces.
-        private let state: Mutex<(tail: Data, hasFound: Bool)> = Mutex((tail: Data(), hasFound: false))
-
-        var hasFoundWord: Bool { state.withLock { $0.hasFound } }
-
-        func read(_ piece: [UInt8]) {
-            state.withLock { state in
-                guard !state.hasFound else { return }
-                let text: Data = state.tail + Data(piece)
-                state.hasFound = text.range(of: Self.word) != nil
-                state.tail = Data(text.suffix(Self.word.count))
-            }
         }
     }
 }

@@ -21,7 +21,7 @@ package struct AnswerRow: Sendable {
     /// The cells from the user's file, one for each of the dataset's headings.
     package private(set) var ownCells: [Cell]
     package private(set) var look: RowLook?
-    private var mergedValues: [MergedValue] = []
+    private(set) var mergedValues: [MergedValue] = []
     /// `nil` if the row names no account.
     package var answer: AccountAnswer?
     private let earlier: EarlierAnswer?
@@ -57,7 +57,8 @@ package struct AnswerRow: Sendable {
     init(_ row: AnsweredRow, of dataset: DatasetRecord, groupColumn: GroupColumn?) throws(CodingError) {
         let columns: Int = dataset.headings.count
         let stored = try StoredCells(encoded: row.cells)
-        let filled: [Cell] = stored.cells + repeatElement(Cell(""), count: max(0, columns - stored.cells.count))
+        let missing: Int = columns - stored.cells.count
+        let filled: [Cell] = missing > 0 ? stored.cells + repeatElement(Cell(""), count: missing) : stored.cells
         self.init(
             ownCells: filled, answer: row.answer, earlier: stored.earlier, profile: AccountProfile(stored: row.profile))
         if stored.isDoubtful == true { answer?.flags.insert(.doubtful) }
@@ -109,9 +110,11 @@ package struct AnswerRow: Sendable {
     /// The row with the values of its merged cells, for a table that may lack the rows above it.
     var withMergedValues: AnswerRow {
         var row: AnswerRow = self
-        mergedValues.fill(&row.ownCells, &row.look)
+        row.fillMergedValues()
         return row
     }
+
+    mutating func fillMergedValues() { mergedValues.fill(&ownCells, &look) }
 
     /// The changes of its answer `canWrite` and of its membership in the group, oldest first. The first answer does not
     /// count as a change.

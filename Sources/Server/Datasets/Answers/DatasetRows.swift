@@ -3,6 +3,8 @@ import ShardMessages
 import Tables
 import Values
 
+import struct API.ExportCounts
+
 /// Reads the rows of a dataset in their order, by merging those of all shards.
 ///
 /// It fails if the dataset is replaced or deleted meanwhile. It never skips a row.
@@ -65,22 +67,25 @@ package struct DatasetRows: Sendable {
         return try await complete(found)
     }
 
-    private func complete(_ answered: [AnsweredRow]) async throws -> [Row] {
+    /// Rows are large, so the loops here and in the callers use them in place.
+    private func complete(_ answered: consuming [AnsweredRow]) async throws -> [Row] {
         var answered: [AnsweredRow] = answered
         try await joinHistories(of: &answered)
+        let ids: [AccountID?] = answered.indices.map { answered[$0].answer?.user.accountID }
+        var found: ArraySlice<Contact> = try await contacts(of: ids.compactMap(\.self))[...]
         let groups = GroupColumn(of: record.terms?.group)
-        var rows: [Row] = try answered.map { ($0.number, try AnswerRow($0, of: record, groupColumn: groups)) }
-        guard contacts != .omitted else { return rows }
-        let accounts: [AccountID] = rows.compactMap(\.row.answer?.user.accountID)
-        var found: ArraySlice<Contact> =
-            try await access.stateVersion() >= StateVersion.contacts
-            ? access.contacts(of: accounts, in: record, withHistory: contacts == .withHistory)[...]
-            : access.contactsDuringUpgrade(of: accounts, in: record)[...]
-        for index in rows.indices {
-            let hasID: Bool = rows[index].row.answer?.user.accountID != nil
-            rows[index].row.take((hasID ? found.popFirst() : nil) ?? Contact())
+        return try answered.indices.map { place in
+            var row = try AnswerRow(answered[place], of: record, groupColumn: groups)
+            if contacts != .omitted { row.take((ids[place] == nil ? nil : found.popFirst()) ?? Contact()) }
+            return (answered[place].number, row)
         }
-        return rows
+    }
+
+    private func contacts(of accounts: [AccountID]) async throws -> [Contact] {
+        guard contacts != .omitted else { return [] }
+        return try await access.stateVersion() >= StateVersion.contacts
+            ? access.contacts(of: accounts, in: record, withHistory: contacts == .withHistory)
+            : access.contactsDuringUpgrade(of: accounts, in: record)
     }
 
     /// A shard answers from the last checks of its own user only. The whole history is needed in two cases: if the user
@@ -90,6 +95,7 @@ package struct DatasetRows: Sendable {
             guard let answer = rows[place].answer, !rows[place].users.isEmpty else { return false }
             return rows[place].users.count > 1 || asOf == nil && !answer.showsProfile && answer.previousVerdict != nil
         }
+        guard !places.isEmpty else { return }
         let histories: [AccountHistory] = try await AccountFinder(access: access).histories(
             of: places.map { rows[$0].users }, since: .never, asOf: asOf)
         let questions: [Question] = asOf.flatMap { record.terms?.questions(asOf: $0) } ?? record.questions
@@ -113,22 +119,35 @@ package struct DatasetRows: Sendable {
     }
 
     /// Writes the remaining rows as an answer table.
+    @discardableResult
     package consuming func writeTable(
         _ format: TableFormat, keeping filter: RowFilter, to write: ([UInt8]) async throws -> Void
     )
-        async throws
+        async throws -> ExportCounts
     {
         let table = AnswerTable(of: record)
         let writer = try TableWriter(
             format, headings: table.headings, accountColumns: [record.accountColumn],
             scratchFolder: access.environment.scratchFolder)
         let counts: CountColumns? = format == .xlsx ? try await countColumns() : nil
-        while let rows = try await next() {
-            let kept: [AnswerRow] = rows.map(\.row).compactMap(filter.shown)
-            let cells: [[Cell]] = kept.map(table.cells).map { counts?.withNumbers($0) ?? $0 }
-            let bytes: [UInt8] = try writer.add(cells, looks: kept.map(\.look))
+        var counted = ExportCounts()
+        while var rows = try await next() {
+            var (cells, looks): ([[Cell]], [RowLook?]) = ([], [])
+            for place in rows.indices {
+                if filter.leavesRowsOut { rows[place].row.fillMergedValues() }
+                if let omission = filter.omission(of: rows[place].row) {
+                    counted.count(omission)
+                    continue
+                }
+                counted.count(rows[place].row)
+                let plain: [Cell] = table.cells(of: rows[place].row)
+                cells.append(counts?.withNumbers(plain) ?? plain)
+                looks.append(rows[place].row.look)
+            }
+            let bytes: [UInt8] = try writer.add(cells, looks: looks)
             if !bytes.isEmpty { try await write(bytes) }
         }
         try await writer.finish(write)
+        return counted
     }
 }

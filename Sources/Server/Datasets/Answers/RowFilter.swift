@@ -43,6 +43,9 @@ package struct RowFilter: Sendable {
         }
     }
 
+    /// Why a row is left out.
+    enum Omission { case otherAnswer, marked, doubtful, contacted, contactedElsewhere }
+
     /// The verdicts that `only` may name.
     package static let verdicts: [Verdict] = Service.Schema.verdict.verdicts
 
@@ -55,9 +58,17 @@ package struct RowFilter: Sendable {
 
     package init(only: Answers? = nil) { self.only = only }
 
-    package func keeps(_ row: AnswerRow) -> Bool {
-        let isContacted: Bool = row.contact.note.contactedAt != nil || !row.contact.flags.isEmpty
-        return matches(row) && !dropsAsDoubtful(row) && !dropsAsMarked(row) && !(notContacted && isContacted)
+    package func keeps(_ row: AnswerRow) -> Bool { omission(of: row) == nil }
+
+    /// The first reason that applies; `nil` if the row is kept.
+    func omission(of row: AnswerRow) -> Omission? {
+        guard leavesRowsOut else { return nil }
+        guard matches(row) else { return .otherAnswer }
+        if only != nil, row.flags.contains(.doNotContact) { return .marked }
+        if notContacted, row.contact.isMarked { return .marked }
+        if only != nil, row.flags.contains(.doubtful) { return .doubtful }
+        guard notContacted else { return nil }
+        return row.contact.note.contactedAt != nil ? .contacted : row.contact.flags.isEmpty ? nil : .contactedElsewhere
     }
 
     /// The row as the filtered table shows it; `nil` if it is left out.

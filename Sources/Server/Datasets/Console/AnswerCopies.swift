@@ -1,5 +1,6 @@
 import Coordinator
 import ShardMessages
+import Synchronization
 import Values
 
 /// A cache of the most recently viewed answer tables.
@@ -18,10 +19,15 @@ package actor AnswerCopies {
         var isBeingChecked: Bool { progress.accounts(where: \.isWaiting) > 0 }
     }
 
+    private final class Progress: Sendable {
+        let rows: Atomic<Int> = Atomic(0)
+    }
+
     private struct Entry {
         let state: State
         let readAt: Timestamp
         let copy: Task<AnswerCopy, any Error>
+        let progress: Progress
         let begun: ContinuousClock.Instant = .now
         /// How long the reading took; `nil` while it goes on.
         var cost: Duration?
@@ -42,9 +48,14 @@ package actor AnswerCopies {
     /// The newest first. A dataset has two while its copy is being renewed.
     private var entries: [Entry] = []
 
-    /// - Parameter mayBeBehind: `false` for a download.
     package init() {}
 
+    /// `nil` unless a copy of the dataset is being made.
+    package func rowsCopiedSoFar(of record: DatasetRecord) -> Int? {
+        entries.first { $0.state.record.id == record.id && $0.cost == nil }?.progress.rows.load(ordering: .relaxed)
+    }
+
+    /// - Parameter mayBeBehind: `false` for a download.
     package func copy(
         of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess
     )
@@ -112,6 +123,7 @@ package actor AnswerCopies {
     private func read(_ state: State, stateVersion: UInt32, keeping stale: Entry? = nil, with access: DatasetAccess)
         -> Entry
     {
+        let progress = Progress()
         let task = Task.detached {
             let version: Int = stateVersion >= StateVersion.contacts ? try await access.contactsVersion() : 0
             let copy = try AnswerCopy(of: state.record, contactsVersion: version, in: access.environment.scratchFolder)
@@ -121,10 +133,11 @@ package actor AnswerCopies {
                 async let storing: Void = copy.add(stored)
                 page = try await rows.next()
                 try await storing
+                progress.rows.add(stored.count, ordering: .relaxed)
             }
             return copy
         }
-        let entry = Entry(state: state, readAt: access.environment.now(), copy: task)
+        let entry = Entry(state: state, readAt: access.environment.now(), copy: task, progress: progress)
         let others: [Entry] = entries.filter { $0.state.record.name != state.record.name }
         entries =
             [entry] + [stale].compactMap(\.self)

@@ -102,14 +102,15 @@ package actor AnswerCopy {
     }
 
     package func add(_ rows: [DatasetRows.Row]) throws {
-        for (number, row) in rows {
-            try store(row.withMergedValues, numbered: number, at: count)
+        for place in rows.indices {
+            try store(rows[place].row, numbered: rows[place].number, at: count)
             count += 1
         }
     }
 
     private func store(_ row: AnswerRow, numbered number: Int, at place: Int) throws {
-        let cells: [Cell] = table.cells(of: row)
+        var (cells, look): ([Cell], RowLook?) = (table.cells(of: row), row.look)
+        row.mergedValues.fill(&cells, &look)
         for column in values.indices where values[column]?.contains(cells[column].text) == false {
             let isFull: Bool =
                 values[column]?.count == Self.choicesPerColumn || cells[column].text.utf8.count > Self.longestChoice
@@ -121,7 +122,7 @@ package actor AnswerCopy {
             row.answer?.user.accountID?.text, Int(row.answer?.verdict?.rawValue ?? 0), Self.mask(of: row.flags),
             row.lastChange.at?.onCalendar.milliseconds, row.leftAt?.time?.onCalendar.milliseconds,
             row.platformReach.canWrite,
-            row.isReachable, row.contact.note.contactedAt != nil, row.accountName, row.look?.encoded(),
+            row.isReachable, row.contact.note.contactedAt != nil, row.accountName, look?.encoded(),
             JoinedCells(cells).bytes)
     }
 
@@ -143,7 +144,7 @@ package actor AnswerCopy {
             guard let place = places[number] else { continue }
             let before: Int = try sql.value("SELECT flags FROM answers WHERE number = ?", place) ?? 0
             for (flag, bit) in Self.bits where before & bit != 0 { flags[flag.rawValue, default: 0] -= 1 }
-            try store(row.withMergedValues, numbered: number, at: place)
+            try store(row, numbered: number, at: place)
             if place < searchableRows { try makeSearchable(place..<place + 1) }
         }
         flags = flags.filter { $0.value > 0 }

@@ -5,6 +5,7 @@ import Tables
 import Values
 
 import struct API.DatasetNetwork
+import struct API.ExportCounts
 
 /// Writes who follows whom: one edge for each pair, from the follower to the followed.
 ///
@@ -46,14 +47,16 @@ package struct FollowGraph: Sendable {
         package var follows: Int
         /// The found accounts whose lists are too long. Only GraphML and the graph of a check count them.
         package var skippedLists: Int = 0
+        /// Of the dataset's rows.
+        package var counts: ExportCounts
     }
 
     @discardableResult
     package func write(_ format: GraphFormat, to write: ([UInt8]) async throws -> Void) async throws -> Summary {
         if format == .html {
-            let network: DatasetNetwork = try await network()
+            let (network, counts) = try await countedNetwork()
             try await write(NetworkFile.bytes(of: network))
-            return Summary(follows: network.follows)
+            return Summary(follows: network.follows, counts: counts)
         }
         let collection = try FollowCollection(in: access.environment.scratchFolder, isClosed: isWithin)
         var kinds: [GraphWriter.Kind?] = (dataset?.headings ?? []).map { _ in nil }
@@ -65,7 +68,7 @@ package struct FollowGraph: Sendable {
         func values(of answer: AccountAnswer, _ further: @autoclosure () -> [String]) -> [String] {
             [answer.verdict?.name ?? "", answer.flags.text] + (format == .graphml ? further() : [])
         }
-        try await declareRows(in: collection) { row, answer in
+        let counts: ExportCounts = try await declareRows(in: collection) { row, answer in
             for (column, cell) in zip(kinds.indices, row.ownCells) where !cell.text.isEmpty {
                 kinds[column] = max(kinds[column] ?? .integer, GraphWriter.Kind(of: cell.text))
             }
@@ -96,7 +99,8 @@ package struct FollowGraph: Sendable {
         }
         bytes += writer.footer
         try await flush()
-        return Summary(follows: count, skippedLists: try collection.steps.foundAccountsWithSkippedLists())
+        return Summary(
+            follows: count, skippedLists: try collection.steps.foundAccountsWithSkippedLists(), counts: counts)
     }
 
     /// Writes the nodes as a table, in CSV or NDJSON.
@@ -121,19 +125,22 @@ package struct FollowGraph: Sendable {
     }
 
     /// The data for the console's picture of the follows among the dataset's accounts.
-    package func network() async throws -> DatasetNetwork {
+    package func network() async throws -> DatasetNetwork { try await countedNetwork().network }
+
+    private func countedNetwork() async throws -> (network: DatasetNetwork, counts: ExportCounts) {
         guard let dataset else { throw Refusal.conflict("only a dataset has a picture; choose another format") }
         let folder: String = access.environment.scratchFolder
         let collection = try FollowCollection(in: folder, isClosed: isWithin)
-        try await declareRows(in: collection, values: NetworkSummary.values)
+        let counts: ExportCounts = try await declareRows(in: collection, values: NetworkSummary.values)
         try await addFollows(to: collection)
-        return try await NetworkSummary(of: dataset, in: folder).summarise(collection)
+        return (try await NetworkSummary(of: dataset, in: folder).summarise(collection), counts)
     }
 
     private func declareRows(in collection: FollowCollection, values: (AnswerRow, AccountAnswer) -> [String])
-        async throws
+        async throws -> ExportCounts
     {
-        guard let dataset else { return }
+        var counts = ExportCounts()
+        guard let dataset else { return counts }
         let asked: [Question] = dataset.questions.filter { question in
             lists.asOf.map { dataset.terms?.firstAsked(question) ?? $0 <= $0 } ?? true
         }
@@ -142,8 +149,10 @@ package struct FollowGraph: Sendable {
             for (_, row) in page {
                 guard let answer = row.answer, !omits(answer) else { continue }
                 try collection.declare(answer, values: values(row, answer), lists: asked.filter(answer.hasList))
+                counts.count(row)
             }
         }
+        return counts
     }
 
     private func declareAskedAccounts(in collection: FollowCollection, values: (AccountAnswer) -> [String]) async throws

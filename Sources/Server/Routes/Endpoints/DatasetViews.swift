@@ -61,6 +61,7 @@ extension Endpoints {
             page.accountColumn = copy.keys[record.accountColumn]
             page.groupTitles = record.groupTitles
             page.outdatedSince = outdatedSince?.date
+            if operation.glimpse { page.preparedRows = await answerCopies.rowsCopiedSoFar(of: record) }
             if try await access(call).stateVersion() >= StateVersion.contacts {
                 let numbers: [Int] = page.rows.compactMap(\.number)
                 page.rows = try await DatasetView(rows: numbers, of: record, with: access(call)).rows

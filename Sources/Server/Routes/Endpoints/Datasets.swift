@@ -39,7 +39,10 @@ extension Endpoints {
                 let record: DatasetRecord = try await readable(operation.name, call).record
                 var graph = FollowGraph(of: record, asOf: operation.asOf, with: access(call))
                 graph.isWithin = operation.within
-                return .stream(format.contentType) { [graph] in try await graph.write(format, to: $0) }
+                return .stream(format.contentType) { [graph] write in
+                    let counts: ExportCounts = try await graph.write(format, to: write).counts
+                    if operation.counts { try await write(counts.trailer) }
+                }
             },
             Route(custom: ExportDatasetChanges.self) { operation, call in
                 let format: TableFormat = operation.format ?? .csv
@@ -209,7 +212,10 @@ extension Endpoints {
             throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
         }
         let rows = DatasetRows(of: record, with: access(call))
-        return .stream(format.contentType) { [filter] in try await rows.writeTable(format, keeping: filter, to: $0) }
+        return .stream(format.contentType) { [filter] write in
+            let counts: ExportCounts = try await rows.writeTable(format, keeping: filter, to: write)
+            if operation.counts { try await write(counts.trailer) }
+        }
     }
 
     private func listRows(_ operation: ListDatasetRows, _ call: Call) async throws -> Answer {

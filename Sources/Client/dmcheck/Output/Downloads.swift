@@ -1,0 +1,77 @@
+import CheckClient
+import CommandIO
+import Node
+
+extension ClusterOptions {
+    /// Writes a dataset's table or graph, and says so if answers are missing from it.
+    ///
+    /// - Parameter withCounts: asks the node what it has counted in the rows. A node of an earlier release cannot say.
+    @discardableResult
+    func download(_ call: CheckClient.Call<Done>, of name: String, to file: OutputFile, withCounts: Bool = false)
+        async throws -> (dataset: Dataset, counts: ExportCounts?)
+    {
+        let (dataset, counts): (Dataset, ExportCounts?) = try await StopSignals.cancelling(
+            or: CommandFailure("interrupted; the output is incomplete")
+        ) {
+            try await connected { client in
+                let dataset: Dataset = try await client.send(.dataset(name))
+                var counts: ExportCounts?
+                try await file.write { write in
+                    if withCounts { counts = try await client.saveCounted(call, with: write) }
+                    if counts == nil { try await client.save(call, with: write) }
+                }
+                return (dataset, counts)
+            }
+        }
+        if dataset.done < dataset.accounts {
+            Terminal.printError(
+                "dmcheck: \(dataset.done) of \(dataset.accounts) accounts are done; see \"dmcheck dataset show \(name)\""
+            )
+        }
+        return (dataset, counts)
+    }
+}
+
+extension ClusterClient {
+    /// Passes the body of a streamed answer to `write`.
+    func save(_ call: CheckClient.Call<Done>, with write: ([UInt8]) async throws -> Void) async throws {
+        var pieces = try await stream(call).makeAsyncIterator()
+        while true {
+            let piece: [UInt8]?
+            do { piece = try await pieces.next() } catch {
+                if (error as? ClientError) == .silentStream {
+                    throw CommandFailure(
+                        "the download is incomplete, because the connection went silent; check the network and the "
+                            + "node, and try again")
+                }
+                try await throwIfDamaged()
+                throw CommandFailure(
+                    "the download is incomplete, because the node stopped, the dataset was replaced, or the format "
+                        + "cannot hold it; see the node's log, and try again")
+            }
+            guard let piece else { return }
+            try await write(piece)
+        }
+    }
+
+    /// The same, and returns the counts that follow the file; `nil`, with nothing written, if the node does not offer them.
+    fileprivate func saveCounted(_ call: CheckClient.Call<Done>, with write: ([UInt8]) async throws -> Void)
+        async throws -> ExportCounts?
+    {
+        var held: [UInt8] = []
+        do {
+            try await save(call.asking("counts", "true")) { piece in
+                var bytes: [UInt8] = held + piece
+                held = Array(bytes[max(0, bytes.count - ExportCounts.length)...])
+                bytes.removeLast(held.count)
+                if !bytes.isEmpty { try await write(bytes) }
+            }
+        } catch ClientError.refused(let problem) where problem.field == "counts" {
+            return nil
+        }
+        guard let counts = try? JSONCoding.decode(ExportCounts.self, from: held) else {
+            throw CommandFailure("the download is incomplete, because its end is missing; try again")
+        }
+        return counts
+    }
+}
