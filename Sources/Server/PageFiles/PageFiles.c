@@ -98,6 +98,9 @@ static const struct {
     {"private.js", (const unsigned char[]){
         #embed "../Pages/Assets/private.js" suffix(, 0)
     }},
+    {"preparing.js", (const unsigned char[]){
+        #embed "../Pages/Assets/preparing.js" suffix(, 0)
+    }},
     {"progress.js", (const unsigned char[]){
         #embed "../Pages/Assets/progress.js" suffix(, 0)
     }},

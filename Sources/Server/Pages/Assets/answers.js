@@ -4,6 +4,7 @@ import { call, find, input, part, queryText } from "./api.js";
 import { element, number } from "./common.js";
 import { keepFocusInSight } from "./live.js";
 import { showMadeUpRows } from "./madeup.js";
+import { endPreparing, showPreparing, whilePreparing } from "./preparing.js";
 import { follow } from "./progress.js";
 import { flagWords, senders, whyWords } from "./rows.js";
 import { ShownRows } from "./table.js";
@@ -141,8 +142,10 @@ class AnswerTable {
     history.replaceState(null, "", location.pathname + (search && `?${search}`) + location.hash);
     this.#asked++;
     part("rows").ariaBusy = "true";
-    if (Number(part("state").dataset.rows) > manyRows) this.say("Going through the rows…");
-    await this.#read().catch(error => error.name === "AbortError" || this.say(error.message));
+    const isLarge = Number(part("state").dataset.rows) > manyRows;
+    if (isLarge) this.say("Going through the rows…");
+    const reading = isLarge ? whilePreparing(this.#path, this.#read()) : this.#read();
+    await reading.catch(error => error.name === "AbortError" || this.say(error.message));
     if (--this.#asked === 0) part("rows").ariaBusy = "false";
   }
 
@@ -201,15 +204,21 @@ class AnswerTable {
   async update() {
     // The reading that is under way may have begun before the change, so this one is to be repeated.
     if (this.#asked > 0) throw new DOMException("", "AbortError");
-    const { rows } = part("state").dataset;
-    if (!this.#rows.isDrawn && Number(rows) > manyRows) {
-      this.say(`Going through ${counted(Number(rows), "row")}…`);
-      const { signal } = this.#request;
-      const isFirstView = [...this.#address.keys()].every(name => name === "worklist");
-      const query = new URLSearchParams([...this.#query, ["glimpse", "true"]]);
-      if (isFirstView) this.#showRows(await call("GET", `${this.#path}/view?${queryText(query)}`, { signal }), 0);
-    }
-    await this.#read();
+    const rows = Number(part("state").dataset.rows);
+    if (this.#rows.isDrawn || rows <= manyRows) return this.#read();
+    showPreparing(0);
+    if ([...this.#address.keys()].every(name => name === "worklist")) await this.#showFirstRows(rows);
+    else this.say(`Going through ${counted(rows, "row")}…`);
+    await whilePreparing(this.#path, this.#read());
+  }
+
+  /** What needs no reading of the whole table. @param {number} total @returns {Promise<void>} */
+  async #showFirstRows(total) {
+    for (const name of views) part(`count-${name}`).textContent = "…";
+    part("count-all").textContent = number(total);
+    this.say(`${counted(total, "row")}.`);
+    const query = new URLSearchParams([...this.#query, ["glimpse", "true"]]);
+    this.#showRows(await call("GET", `${this.#path}/view?${queryText(query)}`, { signal: this.#request.signal }), 0);
   }
 
   /** @param {boolean} [onlyCounts] Only the counts and the downloads are brought up to date. @returns {Promise<void>} */
@@ -241,7 +250,7 @@ class AnswerTable {
       if (this.#page > 1 && view.offset >= view.matching) return this.change({});
       this.#showRows(view, askedAt);
     }
-    keepFocusInSight(() => {
+    const showCounts = () => {
       showMadeUpRows(part("answers"), this.#path, view.flags.demo ?? 0);
       this.#showChoices(view);
       this.#showGroups(view, by);
@@ -252,7 +261,8 @@ class AnswerTable {
       part("later").ariaDisabled = String(view.offset >= view.matching || !hasMore);
       this.#showDownloads(view, isFiltered);
       this.say(this.#summary(view, isFiltered));
-    });
+    };
+    keepFocusInSight(() => endPreparing(showCounts));
     const fewest = view.choices.toSorted((one, other) => one.values.length - other.values.length)[0]?.heading;
     const usual = view.added.groups ?? fewest;
     if (by || !usual || !view.added.verdict) return;

@@ -173,7 +173,8 @@ struct DatasetPages {
             <label class="check"\(unlessAsked)><input id="changed" type="checkbox">\
             Only \(dataset.from == nil ? "answers" : "settings") that changed at the last check</label></details>
             <details id="more-columns"><summary>Columns</summary><div id="columns"></div></details></form>
-            <div class="summary"><p id="found" role="status"></p><button id="clear" type="button" class="plain" hidden>Clear the filters</button>
+            <div id="summary" class="summary"><p id="found" role="status"></p><p id="preparing"></p>\
+            <button id="clear" type="button" class="plain" hidden>Clear the filters</button>
             <p id="all-rows" class="links">All rows: \
             <a href="\(path)/export?format=xlsx" download="\(dataset.name)-answers.xlsx">Download for Excel</a>
             <a href="\(path)/export?format=csv" download="\(dataset.name)-answers.csv">CSV</a></p></div>
