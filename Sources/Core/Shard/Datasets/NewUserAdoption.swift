@@ -33,7 +33,11 @@ struct NewUserAdoption: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
         guard var user = row.user, row.binding == .bound, row.writtenName == nil,
             let plan = plan(on: user.screenName.platform, for: part), let newest = plan.tasks.last?.queue
         else { return false }
-        if let id = user.screenName.id { user.accountID = id }
+        if let id = user.screenName.id {
+            // A row with two ids may count as another account's.
+            guard user.accountID ?? id == id else { return false }
+            user.accountID = id
+        }
         var returned: [NameState] = []
         let uid: Int64 = users.nextUID
         guard try users.tombstones.generation(of: user.screenName) == 0,

@@ -19,6 +19,7 @@ struct NewUserAdoptionTests {
             case 2: "user\(number)=\(number)"
             case 3: "user\(number)=\(Int.random(in: 1...names.count, using: &random))"
             case 4: "renamed\(number)"
+            case 5: "id:\(number)=\(number + Int.random(in: 0...1, using: &random))"
             default: "user\(number)"
             }
         }
@@ -60,23 +61,41 @@ struct NewUserAdoptionTests {
         return world.shards
     }
 
+    /// Replays each log in both ways, and returns how many statements the direct one has saved.
+    private func requireSameTables(after shards: Shards) throws -> Int {
+        var saved = 0
+        for id in shards.ids {
+            let direct = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
+            let general = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
+            general.adoptByGeneralRulesOnly()
+            for (index, entry) in shards.logs[id, default: []].enumerated() {
+                for replica in [direct, general] { _ = try replica.apply([(UInt64(index + 1), 1, entry)]) }
+                try #require(try direct.query(.digest) == general.query(.digest), "entry \(index + 1)")
+            }
+            saved += Int(general.statements) - Int(direct.statements)
+        }
+        return saved
+    }
+
     @Test("after every entry, a replica that knows only the general rules has the same tables")
     func sameAsGeneralRules() throws {
         try Seeds.each(12, from: 1) { seed in
-            let shards = try history(seed: seed)
-            var saved = 0
-            for id in shards.ids {
-                let direct = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
-                let general = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
-                general.adoptByGeneralRulesOnly()
-                for (index, entry) in shards.logs[id, default: []].enumerated() {
-                    for replica in [direct, general] { _ = try replica.apply([(UInt64(index + 1), 1, entry)]) }
-                    try #require(try direct.query(.digest) == general.query(.digest), "entry \(index + 1)")
-                }
-                saved += Int(general.statements) - Int(direct.statements)
-            }
+            let saved = try requireSameTables(after: history(seed: seed))
             try Seeds.requireActivity(saved > 50, "\(saved) statements saved")
         }
+    }
+
+    @Test("so has one that gets a row with two ids after a revert")
+    func twoIDs() throws {
+        let world = try AccountWorld(["amy"], shards: 1)
+        try world.shards.add(["amy"])
+        try world.work(world.eve)
+        try world.shards.revert(world.eve)
+        let record = try world.shards.store(["ben", "id:123=456"])
+        let terms = DatasetTerms(DatasetChange(questions: [.dm]), at: world.shards.now)
+        try world.shards.step(.adoptUnder(terms, record.id, .normal))
+        #expect(try world.shards.standings(record.id) == [0, 1, 1])
+        #expect(try requireSameTables(after: world.shards) > 0)
     }
 
     @Test("a row is added with five statements and read with fewer than one")
