@@ -20,8 +20,8 @@ async function call(method, path, body, bearer = token) {
 }
 
 step("some rows get made-up answers, so that a notice will appear above the table");
-const lines = Array.from({ length: rows }, (_, index) => `Person ${index},user${index}.example.com,Town ${index % 7}`);
-await call("PUT", "/v1/datasets/large", `Name,Handle,Town\n${lines.join("\n")}`);
+const lines = Array.from({ length: rows }, (_, index) => `Person ${index},user${index}.example.com,did:plc:u${index},Town ${index % 7}`);
+await call("PUT", "/v1/datasets/large", `Name,Handle,DID,Town\n${lines.join("\n")}`);
 const secret = "s".repeat(43);
 await call("PUT", "/v1/clients/7", { screenName: "demo", secret });
 const { leases } = await call("POST", "/v1/leases", { service: "dmcheck-bluesky", waitSeconds: 20 }, `7.${secret}`);
@@ -44,7 +44,7 @@ const slowNode = `{
   window.fetch = async (address, options) => {
     if (!String(address).includes("/view") || String(address).includes("rows=")) return plain(address, options);
     if (!String(address).includes("glimpse")) return released.then(() => plain(address, options));
-    return Response.json({ ...(await (await plain(address, options)).json()), preparedRows: ${rows / 4} });
+    return Response.json({ ...(await (await plain(address, options)).json()), preparedRows: window.preparedRows ?? ${rows / 4} });
   };
 }`;
 const browser = openBrowser();
@@ -52,7 +52,12 @@ const tab = await browser.open(`${base}/dashboard/datasets/large`, slowNode);
 await signIn(tab, token);
 const places = `[...document.querySelectorAll("#rows tbody td")].map(cell => cell.getBoundingClientRect()).map(({ x, y }) => [x, y])`;
 
-for (const [width, scroll] of [[1280, 0], [900, 0], [360, 0], [1280, 500]]) {
+for (const [width, scroll] of [
+  [1280, 0],
+  [900, 0],
+  [360, 0],
+  [1280, 500],
+]) {
   step(`the rows stay in place in a window of ${width} pixels that is scrolled by ${scroll}`);
   await tab.shows("#rows", /Person 24/);
   await tab.resize(width, 800);
@@ -73,5 +78,15 @@ for (const [width, scroll] of [[1280, 0], [900, 0], [360, 0], [1280, 500]]) {
   const moved = Math.max(...before.flatMap(([x, y], place) => [Math.abs(x - after[place][0]), Math.abs(y - after[place][1])]));
   assert.ok(moved <= 1, `a cell has moved by ${moved} pixels`);
 }
+
+step("the progress goes on after a tick, which replaces the reading");
+await tab.reload();
+await tab.shows("#preparing", /25%/);
+await tab.click("#rows .contacted input");
+await until("the tick is saved", async () => (await call("GET", "/v1/datasets/large")).contacted === 1);
+await tab.evaluate(`window.preparedRows = ${rows / 2}`);
+await tab.shows("#preparing", /50%/);
+await tab.evaluate("release()");
+await tab.shows("#count-contacted", /^1$/);
 await browser.close();
 process.exit(0);

@@ -50,9 +50,12 @@ package actor AnswerCopies {
 
     package init() {}
 
-    /// `nil` unless a copy of the dataset is being made.
+    /// `nil` unless views of the dataset wait for a copy. They do not wait for the renewal of one.
     package func rowsCopiedSoFar(of record: DatasetRecord) -> Int? {
-        entries.first { $0.state.record.id == record.id && $0.cost == nil }?.progress.rows.load(ordering: .relaxed)
+        guard let oldest = entries.last(where: { $0.state.record.id == record.id }), oldest.cost == nil else {
+            return nil
+        }
+        return oldest.progress.rows.load(ordering: .relaxed)
     }
 
     /// - Parameter mayBeBehind: `false` for a download.

@@ -142,10 +142,8 @@ class AnswerTable {
     history.replaceState(null, "", location.pathname + (search && `?${search}`) + location.hash);
     this.#asked++;
     part("rows").ariaBusy = "true";
-    const isLarge = Number(part("state").dataset.rows) > manyRows;
-    if (isLarge) this.say("Going through the rows…");
-    const reading = isLarge ? whilePreparing(this.#path, this.#read()) : this.#read();
-    await reading.catch(error => error.name === "AbortError" || this.say(error.message));
+    if (Number(part("state").dataset.rows) > manyRows) this.say("Going through the rows…");
+    await this.#read().catch(error => error.name === "AbortError" || this.say(error.message));
     if (--this.#asked === 0) part("rows").ariaBusy = "false";
   }
 
@@ -209,14 +207,14 @@ class AnswerTable {
     showPreparing(0);
     if ([...this.#address.keys()].every(name => name === "worklist")) await this.#showFirstRows(rows);
     else this.say(`Going through ${counted(rows, "row")}…`);
-    await whilePreparing(this.#path, this.#read());
+    await this.#read();
   }
 
   /** What needs no reading of the whole table. @param {number} total @returns {Promise<void>} */
   async #showFirstRows(total) {
     for (const name of views) part(`count-${name}`).textContent = "…";
     part("count-all").textContent = number(total);
-    this.say(`${counted(total, "row")}.`);
+    this.say(this.#chosenView === "all" ? `${counted(total, "row")}.` : `The first matches among ${counted(total, "row")}.`);
     const query = new URLSearchParams([...this.#query, ["glimpse", "true"]]);
     this.#showRows(await call("GET", `${this.#path}/view?${queryText(query)}`, { signal: this.#request.signal }), 0);
   }
@@ -237,8 +235,9 @@ class AnswerTable {
     this.#readings++;
     await this.#rows.saving;
     const askedAt = performance.now();
+    const reading = call("GET", `${this.#path}/view?${queryText(query)}`, { signal }).finally(() => this.#readings--);
     /** @type {View} */
-    const view = await call("GET", `${this.#path}/view?${queryText(query)}`, { signal }).finally(() => this.#readings--);
+    const view = await whilePreparing(this.#path, reading);
     const isWorkedOn = this.#asked === 0 && this.#showsTicked && this.#checkOfRows === part("state").dataset.checked;
     const keepsRows = onlyCounts || isWorkedOn;
     // Nobody has asked for other rows, so they wait until the note is written.

@@ -12,10 +12,9 @@ const pollSeconds = 1;
 export async function whilePreparing(path, reading) {
   let isOver = false;
   async function poll() {
-    while (!isOver) {
+    for (await sleep(pollSeconds); !isOver; await sleep(pollSeconds)) {
       const view = await call("GET", `${path}/view?glimpse=true&limit=0`).catch(() => undefined);
       if (!isOver && view?.preparedRows !== undefined) showPreparing(view.preparedRows);
-      await sleep(pollSeconds);
     }
   }
   poll();
@@ -45,6 +44,11 @@ export function endPreparing(show) {
   });
 }
 
+/** @returns {void} */
+function releaseSummary() {
+  part("summary").style.minHeight = "";
+}
+
 /**
  * Keeps the table where it is in the window, whatever `change` does above it. The summary keeps its height, because a page
  * cannot scroll up from its top.
@@ -55,6 +59,7 @@ function keepRowsInPlace(change) {
   if (!rows.firstChild || rows.offsetHeight === 0) return change();
   const before = rows.getBoundingClientRect().top;
   summary.style.minHeight = `${summary.getBoundingClientRect().height}px`;
+  addEventListener("resize", releaseSummary);
   change();
   scrollBy({ top: rows.getBoundingClientRect().top - before, behavior: "instant" });
 }

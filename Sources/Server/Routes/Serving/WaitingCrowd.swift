@@ -7,7 +7,7 @@ import Synchronization
 ///
 /// Most of such a call's cost is its messages to other nodes: the forwarded call, and the heartbeats that confirm a read.
 /// Calls that start together share those messages' writes and wake-ups. So the next calls of a client that was sent away for
-/// long start at a common tick. No call of a small crew waits, nor any report.
+/// long start at a common tick. Reports and renewals never wait.
 package final class WaitingCrowd: Sendable {
     private static let tick: TimeAmount = .milliseconds(100)
     /// The shortest retry delay with which a client counts as waiting.
