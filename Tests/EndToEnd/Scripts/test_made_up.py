@@ -1,4 +1,4 @@
-"""What the commands say about made-up rows when the node answers from an outdated copy, as it does for a large dataset."""
+"""What the commands say about made-up and left-out rows, also when the node answers from an outdated copy of a large dataset."""
 
 import contextlib
 import json
@@ -83,6 +83,27 @@ class MadeUpRows(unittest.TestCase):
         self.assertEqual([path for path in paths if "/view" in path], [])
         exported = succeed("dataset", "export", "people", "--format", "ndjson", *self.access).stdout
         self.assertEqual(list(map(json.loads, exported.splitlines())), self.node.lines("GET", "/v1/datasets/people/export?format=ndjson"))
+
+    def test_an_export_counts_the_rows_that_it_leaves_out_as_the_view_does(self):
+        rows = "".join(f"@name_{number},{number + 1000}\n" for number in range(12))
+        for name in ("first", "second"):
+            self.node.call("PUT", f"/v1/datasets/{name}?column=1&idColumn=2", f"who_is,number\n{rows}Scientists,\n")
+        self.node.call("PUT", "/v1/clients/9", {"screenName": "honest", "secret": SECRET})
+        (lease,) = self.node.call("POST", "/v1/leases", {"waitSeconds": 20}, f"9.{SECRET}")["leases"]
+        results = [{"screenName": user["screenName"], "verdict": "dm"} for user in lease["users"]]
+        self.node.call("POST", f"/v1/leases/{lease['id']}/results", {"results": results}, f"9.{SECRET}")
+        for name, ids, edit in [("first", range(4), "contacted"), ("second", range(3, 7), "contacted"), ("first", (0, 8), "doNotContact")]:
+            for number in ids:
+                self.node.call("PUT", f"/v1/datasets/{name}/notes/{number + 1000}", {edit: True})
+
+        query = "only=dm&notContacted=true"
+        *kept, counts = self.node.lines("GET", f"/v1/datasets/first/export?format=ndjson&counts=true&{query}")
+        self.assertEqual([row["accountID"] for row in kept], ["1007", "1009", "1010", "1011"])
+        self.assertEqual(counts["leftOut"], {"contacted": 3, "contactedElsewhere": 3, "doNotContact": 2})
+        self.assertEqual(counts["leftOut"], self.node.call("GET", f"/v1/datasets/first/view?{query}")["leftOut"])
+        said = succeed("dataset", "export", "first", "--only", "dm", "--not-contacted", *self.access).stderr
+        self.assertIn("3 rows contacted, 3 rows contacted in another dataset, 2 rows flagged doNotContact", said)
+        self.assertIn("left out 1 doubtful row", said)
 
     def test_a_node_that_does_not_know_the_counts_is_asked_in_the_earlier_way(self):
         make_up_bucket(self.node, 7)

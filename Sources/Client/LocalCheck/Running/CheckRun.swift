@@ -208,7 +208,7 @@ struct CheckRun: Sendable {
     private func seeds(of datasets: [CheckDatasets]) async throws -> [ScreenName] {
         var names: [ScreenName] = []
         for column in datasets {
-            var rows = DatasetRows(of: column.main, with: column.access)
+            var rows = DatasetRows(of: column.main, contacts: .omitted, with: column.access)
             while let page = try await rows.next() { names += page.compactMap(\.row.answer?.user.screenName) }
         }
         return names

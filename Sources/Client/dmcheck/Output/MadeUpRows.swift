@@ -14,7 +14,7 @@ struct MadeUpRows {
     /// The notice about the whole dataset, or `nil` if no row is made up.
     func notice() async -> String? {
         guard await isWorthCounting() else { return nil }
-        return await notice(counting: .madeUpRows(dataset.name))
+        return await countAll()
     }
 
     /// The same for a command that must answer quickly. A cluster at its capacity would take long to read every row.
@@ -30,7 +30,9 @@ struct MadeUpRows {
     /// - Parameter counts: `nil` from a node of an earlier release. The notice is then about the whole dataset.
     func report(_ counts: ExportCounts?, as noun: String) async {
         let text: String? =
-            if let counts { await describe(counts.madeUp, noun, first: counts.madeUpAccounts) } else { await notice() }
+            if let counts { await describe(counts.madeUp, noun, first: counts.madeUpAccounts) } else {
+                await countAll()
+            }
         if let text { Terminal.printError("dmcheck: \(text)") }
     }
 
@@ -42,7 +44,8 @@ struct MadeUpRows {
     }
 
     /// The command has done its work by now, so a failure is only mentioned.
-    private func notice(counting call: CheckClient.Call<DatasetView>) async -> String? {
+    private func countAll() async -> String? {
+        let call: CheckClient.Call<DatasetView> = .madeUpRows(dataset.name)
         do {
             var view: DatasetView = try await cluster.answer(to: call).value
             // An outdated view may have reverted rows. The download also renews it.
@@ -52,7 +55,9 @@ struct MadeUpRows {
                 view = try await cluster.answer(to: call).value
                 view.matching = count
             }
-            return await describe(view.matching, "row", first: view.rows.compactMap(\.account))
+            // While accounts wait, more answers may have arrived between the command's output and the count.
+            return await describe(
+                view.matching, "row", isExact: dataset.waiting == 0, first: view.rows.compactMap(\.account))
         } catch let error as ClientError where error.kind == .notFound {
             // An older node cannot count them.
             return nil
@@ -72,11 +77,11 @@ struct MadeUpRows {
         }
     }
 
-    private func describe(_ count: Int, _ noun: String, first accounts: [String]) async -> String? {
+    private func describe(_ count: Int, _ noun: String, isExact: Bool = true, first accounts: [String]) async -> String?
+    {
         guard count > 0 else { return nil }
         let clients: [String] = (try? await findClients(thatMadeUp: accounts)) ?? []
-        // While accounts wait, more answers may have arrived between the command's output and the count.
-        let amount: String = (dataset.waiting > 0 ? "about " : "") + Wording.count(count, noun)
+        let amount: String = (isExact ? "" : "about ") + Wording.count(count, noun)
         var lines: [String] = [
             "\(amount) \(count == 1 ? "is" : "are") made up (flag demo): "
                 + "a volunteer ran the demo checker, which asks no platform.",
