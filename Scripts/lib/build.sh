@@ -135,7 +135,9 @@ build_tests() {
     swift_build "$1" --build-tests || return
     for product in dmcheck dmcheck-bench dmcheck-chaos; do
         [[ " ${DMCHECK_UNOPTIMISED_MODULES:-} " != *" $product "* ]] || { rm -f "$note-$product.built" && continue; }
-        [[ " ${swift_targets:-$product} " != *" $product "* ]] || touch -r "$note-tests.begun" "$note-$product.built"
+        [[ " ${swift_targets:-$product} " != *" $product "* ]] || continue
+        touch -r "$note-tests.begun" "$note-$product.built"
+        note_packages "$note-$product"
     done
 }
 
@@ -166,10 +168,12 @@ end_session() {
 
 # is_current KIND PRODUCT...: whether no source has changed since they were built.
 is_current() {
-    local kind=$1 folder product stamp sources
+    local kind=$1 folder product packages stamp sources
     folder=$(programs_of "$kind")
     for product in "${@:2}"; do
-        # Package.resolved is not a source: the first build writes it.
+        # The first build writes Package.resolved, so only its content shows that packages were updated.
+        packages=$build_notes/$kind-$product.resolved
+        [[ ! -f $packages || -f $root/Package.resolved && $(<"$root/Package.resolved") == "$(<"$packages")" ]] || return 1
         stamp=$build_notes/$kind-$product.built sources=("$root/Package.swift" "$root/Sources")
         [[ $product == dmcheck ]] || sources+=("$root/Tests")
         # A build by hand leaves no stamp. What is shipped or measured must have one.
@@ -193,7 +197,11 @@ build_product() {
     swift_build "$1" --product "$2" 2>&1 | show_build "$2" "$note.log" "$first" \
         || fail "the build failed; its output is in $note.log"
     mv "$note.begun" "$note.built"
+    note_packages "$note"
 }
+
+# note_packages NOTE: keeps the versions of the packages with which a product was built.
+note_packages() { cp "$root/Package.resolved" "$1.resolved" 2>/dev/null || rm -f "$1.resolved"; }
 
 # build_percent quick|optimised FILE: how much of a first build is done, judged by its output. SwiftPM's count of steps is no
 # measure of that: the last tenth of them takes over half of the time. Swift Build names no finished steps, so it stays at 0.

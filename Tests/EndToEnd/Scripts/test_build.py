@@ -47,6 +47,12 @@ class Choice(BuildTest):
             self.shell(f"Scripts/{script} || true")
         self.assertEqual(self.built(), ["quick", "optimised", "optimised"])
 
+    def test_updated_packages_are_built(self):
+        for versions in ("old", "old", "new", "new"):
+            (self.clone / "Package.resolved").write_text(versions)
+            self.check()
+        self.assertEqual(self.built(), ["quick", "quick"])
+
     def test_a_copy_of_the_clone_runs_its_own_program(self):
         self.check()
         self.shell("mkdir copy && cp -a .build Scripts Sources Package.swift cluster copy")
