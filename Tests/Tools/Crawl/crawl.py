@@ -9,7 +9,6 @@ PostgreSQL has the advantage: it has no TLS, authentication, daily budget, histo
 """
 
 import argparse
-import signal
 import statistics
 import sys
 from collections.abc import Iterator
@@ -19,17 +18,16 @@ from typing import NamedTuple
 
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).parent.parent / "Answers"))
+from comparison import begin  # noqa: E402
 from dmcheck import Dmcheck  # noqa: E402
 from figures import Figure, print_figures  # noqa: E402
 from measurement import Failure, System, seconds_per_million  # noqa: E402
-from postgres import Postgres, prepare_folder  # noqa: E402
+from postgres import Postgres  # noqa: E402
 from workload import Workload, make_workload  # noqa: E402
 
 FOLLOWS, QUICK_FOLLOWS = 500_000, 50_000
 # With fewer, PostgreSQL's time would be a few ticks of the kernel's clock.
 FEWEST_FOLLOWS = 5000
-# PostgreSQL's time varies by a quarter from run to run, so the median of several runs counts.
-POSTGRES_RUNS = 3
 UNIT = "processor seconds per million follows"
 
 
@@ -66,45 +64,15 @@ def compare(case: Case, options: argparse.Namespace) -> Iterator[Figure]:
         return
 
     name, runs = f"{case.name}: PostgreSQL", []
-    for _ in range(1 if options.quick else POSTGRES_RUNS):
+    for _ in range(options.postgres_runs):
         runs.append(measure(name, Postgres(options.postgres, options.folder / "postgres", options.port, case.servers), workload))
     theirs = statistics.median(runs)
     yield name, theirs, UNIT, None
     yield f"{case.name}: ratio to PostgreSQL", ours / theirs, "times", case.goal
 
 
-def read_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("program", type=Path, help="the dmcheck program")
-    parser.add_argument("folder", type=Path, help="a folder for temporary files")
-    parser.add_argument("port", type=int, help="the first server's port; the others follow in steps of ten")
-    parser.add_argument("--postgres", type=Path, help="the folder of PostgreSQL's programs")
-    parser.add_argument("--users", type=int, help=f"the number of follows ({FOLLOWS:,})")
-    parser.add_argument("--quick", action="store_true", help=f"{QUICK_FOLLOWS:,} follows, and one run of PostgreSQL")
-    parser.add_argument("--json", action="store_true")
-    options = parser.parse_args()
-
-    options.program, options.folder = options.program.absolute(), options.folder.absolute()
-    if options.users is None:
-        options.users = QUICK_FOLLOWS if options.quick else FOLLOWS
-    if options.users < FEWEST_FOLLOWS:
-        parser.error(f"--users must be at least {FEWEST_FOLLOWS}")
-    return options
-
-
-def end_in_order(number: int, _: object) -> None:
-    """Exits through the code that stops the servers. A second signal must not interrupt that."""
-    signal.signal(number, signal.SIG_IGN)
-    sys.exit(128 + number)
-
-
 def main() -> None:
-    options = read_options()
-    signal.signal(signal.SIGTERM, end_in_order)
-    if options.postgres and not prepare_folder(options.folder / "postgres"):
-        print(f"the account postgres cannot reach {options.folder}, so PostgreSQL is left out; choose another folder with --dir",
-              file=sys.stderr)
-        options.postgres = None
+    options = begin(__doc__, FOLLOWS, QUICK_FOLLOWS, FEWEST_FOLLOWS)
     print_figures((figure for case in CASES for figure in compare(case, options)), options.json)
 
 
