@@ -50,14 +50,16 @@ struct ManualCommandTests {
 
             try reader.turn(to: "Monitoring.md")
             try await reader.next("dmcheck stats", prints: "statements per user")
-            try await reader.next("--priority urgent")
-            #expect(try await reader.run("dmcheck users show newcomer.example").contains("urgent"))
             try await reader.next("client list", prints: "ASSIGNED  DONE  DEAD  RELEASED  HELD  RELIABILITY")
             let client = try #require(try await reader.json("client list")["items"].array.first?["id"].string)
             try await reader.run("export ID=\(client)")
             try await reader.next("client show", prints: "users in window")
             try await reader.next("client quarantine")
             #expect(try await reader.run("dmcheck client activity $ID").contains("reinstated"))
+
+            try reader.turn(to: "Operating.md")
+            try await reader.next("--priority urgent")
+            #expect(try await reader.run("dmcheck users show bo.example").contains("urgent"))
         }
     }
 
