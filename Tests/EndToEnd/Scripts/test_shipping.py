@@ -22,6 +22,8 @@ class Clone(unittest.TestCase):
     def test_docker_gets_the_files_of_the_project_and_no_others(self):
         rules = [line for line in (ROOT / ".dockerignore").read_text().splitlines() if not line.startswith("#")]
         needed = {match for name in ("package", "lib/build.sh") for match in re.findall(r'\$root"?/(\w[\w.]*)', (ROOT / "Scripts" / name).read_text())}
+        # The build writes it.
+        needed.discard("Package.resolved")
         self.assertEqual(rules[0], "*")
         self.assertLessEqual({f"!{name}" for name in needed}, set(rules))
 

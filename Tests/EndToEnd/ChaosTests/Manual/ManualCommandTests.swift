@@ -57,8 +57,8 @@ struct ManualCommandTests {
             try await reader.next("client quarantine")
             #expect(try await reader.run("dmcheck client activity $ID").contains("reinstated"))
 
-            try reader.turn(to: "Operating.md")
-            try await reader.next("--priority urgent")
+            let operating = try ManualPage("Operating.md").blocks("sh")
+            try await reader.run(try #require(operating.first { $0.contains("--priority urgent") }))
             #expect(try await reader.run("dmcheck users show bo.example").contains("urgent"))
         }
     }
