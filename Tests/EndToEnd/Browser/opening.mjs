@@ -29,13 +29,18 @@ const results = leases[0].users.map(({ screenName }) => ({ screenName, verdict: 
 await call("POST", `/v1/leases/${leases[0].id}/results`, { results }, `7.${secret}`);
 
 step("a glimpse says how far the node is");
-const whole = call("GET", "/v1/datasets/large/view");
 const glimpse = async () => (await call("GET", "/v1/datasets/large/view?glimpse=true&limit=0")).preparedRows;
-let [prepared, isWhole] = [undefined, false];
-whole.then(() => (isWhole = true));
-while (!isWhole && !(prepared > 0)) prepared = await glimpse();
+let attempts = 0;
+// A fast node may finish between two glimpses. Any write makes it read the rows again.
+const prepared = await until("a glimpse comes while the rows are read", async () => {
+  await call("POST", "/v1/users", { users: [{ screenName: `other${attempts++}` }] });
+  let [seen, isWhole] = [0, false];
+  const whole = call("GET", "/v1/datasets/large/view").finally(() => (isWhole = true));
+  while (!isWhole && !seen) seen = await glimpse();
+  await whole;
+  return seen;
+});
 assert.ok(prepared > 0 && prepared <= rows, `${prepared} rows`);
-await whole;
 await until("the reading has ended", async () => (await glimpse()) === undefined);
 
 // The page's readings of the whole table wait for `release`, and meanwhile its glimpses say that a quarter is read.

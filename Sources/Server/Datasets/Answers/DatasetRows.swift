@@ -129,7 +129,7 @@ package struct DatasetRows: Sendable {
         let writer = try TableWriter(
             format, headings: table.headings, accountColumns: [record.accountColumn],
             scratchFolder: access.environment.scratchFolder)
-        let counts: CountColumns? = format == .xlsx ? try await countColumns() : nil
+        let numberColumns: CountColumns? = format == .xlsx ? try await countColumns() : nil
         var counted = ExportCounts()
         while var rows = try await next() {
             var (cells, looks): ([[Cell]], [RowLook?]) = ([], [])
@@ -141,7 +141,7 @@ package struct DatasetRows: Sendable {
                 }
                 counted.count(rows[place].row)
                 let plain: [Cell] = table.cells(of: rows[place].row)
-                cells.append(counts?.withNumbers(plain) ?? plain)
+                cells.append(numberColumns?.withNumbers(plain) ?? plain)
                 looks.append(rows[place].row.look)
             }
             let bytes: [UInt8] = try writer.add(cells, looks: looks)
