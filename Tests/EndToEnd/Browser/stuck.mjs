@@ -9,7 +9,9 @@ import { setImmediate as settle } from "node:timers/promises";
 
 // Node.js takes the scripts for modules only beside such a file.
 const folder = mkdtempSync(`${tmpdir()}/dmcheck-tab-`);
-cpSync(new URL("../../../Sources/Server/Pages/Assets", import.meta.url), folder, { recursive: true });
+for (const part of ["Shared", "Volunteer"]) {
+  cpSync(new URL(`../../../Sources/Server/Pages/Assets/${part}`, import.meta.url), folder, { recursive: true });
+}
 writeFileSync(`${folder}/package.json`, '{"type": "module"}');
 const { Client } = await import(`${folder}/client.js`);
 rmSync(folder, { recursive: true });

@@ -4,11 +4,12 @@ import Testing
 
 @Suite("The files of the pages")
 struct AssetsTests {
-    @Test("each file of the folder is compiled in, byte for byte")
-    func compiledIn() throws {
-        let folder = URL(filePath: #filePath).appending(path: "../../../../Sources/Server/Pages/Assets").standardized
+    @Test("each file is compiled in under its own name, byte for byte", arguments: ["Console", "Shared", "Volunteer"])
+    func compiledIn(part: String) throws {
+        let assets = URL(filePath: #filePath).appending(path: "../../../../Sources/Server/Pages/Assets").standardized
+        let folder = assets.appending(path: part)
         let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { !$0.hasPrefix(".") }
-        try #require(names.contains("volunteer.html"))
+        try #require(!names.isEmpty)
         for name in names {
             let bytes = try Data(contentsOf: folder.appending(path: name))
             #expect(Data(Assets.text(of: name).utf8) == bytes, "\(name)")
