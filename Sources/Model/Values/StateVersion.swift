@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 14
+    package static let newest: UInt32 = 15
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -64,4 +64,7 @@ package enum StateVersion {
     package static let discoveryPasses: UInt32 = 14
     /// From this version on, a shard can be asked whether it has work for a client, before anything is logged.
     package static let grantPreviews: UInt32 = 14
+    /// From this version on, a task records who has asked for it, and is withdrawn when no reason for it is left. Added
+    /// next month's crawl, and forgetting a seed.
+    package static let taskReasons: UInt32 = 15
 }

@@ -29,6 +29,7 @@ struct VersionInForce {
         static var sharedDeliveries: Feature { Feature(since: StateVersion.sharedDeliveries) }
         static var discoveryPasses: Feature { Feature(since: StateVersion.discoveryPasses) }
         static var grantPreviews: Feature { Feature(since: StateVersion.grantPreviews) }
+        static var taskReasons: Feature { Feature(since: StateVersion.taskReasons) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [
