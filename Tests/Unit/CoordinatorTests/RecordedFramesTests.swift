@@ -78,7 +78,8 @@ struct RecordedFramesTests {
         var lines = try (history() + extremes + [.found(registry), .found(Registry())] + eras(in: registry)).map(entry)
         let ownChecker = ServiceChange(schema: .verdict, settings: [.init(name: .ownChecker, value: 1)])
         lines.append(try entry(.putService(#require(ServiceName("own")), ownChecker)))
-        for message in try messages(registry) {
+        lines += try crawlOrders(in: registry).map(entry)
+        for message in try messages(registry) + crawlAnswers {
             #expect("\(try PeerMessage(encoded: message.encoded()))" == "\(message)")
             lines.append(line(message, message.encoded()))
         }
@@ -145,6 +146,18 @@ struct RecordedFramesTests {
         return commands + [.found(later)]
     }
 
+    /// A crawl's stop, its continuation, and a registry that has both.
+    private func crawlOrders(in registry: Registry) throws -> [RegistryCommand] {
+        let name = try #require(ServiceName("s"))
+        let commands: [RegistryCommand] = [.steerCrawl(name, .stop), .steerCrawl(name, .discover)]
+        var later = registry
+        try later.replay(commands.map { RegistryEntry(stamp: now, command: $0).encoded() })
+        let runs = try #require(later.service(name)).runs
+        #expect(runs.afterStop == 1)
+        #expect(runs.afterDiscover == 2)
+        return commands + [.found(later)]
+    }
+
     /// Commands whose fields are zero, empty, absent or negative.
     private var extremes: [RegistryCommand] {
         var bare = member(NodeID(rawValue: 0), 0)
@@ -166,6 +179,18 @@ struct RecordedFramesTests {
 
     private let heartbeat = Consensus.Message(
         from: ReplicaID(1), to: ReplicaID(2), term: Term(3), body: .heartbeat(commit: LogIndex(4), round: 5))
+
+    /// How far a crawl is, and the refusal to steer one.
+    private var crawlAnswers: [PeerMessage] {
+        var crawl = CrawlCounts()
+        (crawl.underWay, crawl.stopped, crawl.lastSeedRun) = (1, 300, 3)
+        (crawl.recentLists, crawl.recentSince, crawl.hasSkippedLists) = (4, now, true)
+        var counts = ShardCounts()
+        counts.discovery = DiscoveryCounts()
+        counts.discovery?.crawl = crawl
+        let answers: [CallAnswer] = [.found(.counts(counts)), .registry(.refused(.noCrawl), version: 8)]
+        return answers.map { .answer(CallID(rawValue: 77), $0) }
+    }
 
     private func messages(_ registry: Registry) throws -> [PeerMessage] {
         let tally = SourceTally(source: Source(rawValue: 300), wanted: 1, returned: 2, shown: 3, reported: 400)

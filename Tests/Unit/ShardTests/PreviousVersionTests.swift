@@ -66,7 +66,9 @@ struct PreviousVersionTests {
 
     @Test("all versions are recorded")
     func found() {
-        let released = ["1d2dc0b", "2122aee", "655db8a", "3a332fa", "f487807", "38b482a", "8072633", "25915c2"]
+        let released = [
+            "1d2dc0b", "2122aee", "655db8a", "3a332fa", "f487807", "38b482a", "8072633", "25915c2", "a1fddce",
+        ]
         #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: released))
     }
 
@@ -358,6 +360,7 @@ private struct Recording: Codable {
         let whole: [Query] = [
             .digest, .statistics, .openWork, .clients(page), .counts(.dmcheck), .export(.dmcheck, page),
             .users(UserFilter(service: .dmcheck), page), .activity(Volunteer(1).id, from: nil, to: nil, page),
+            .clients(page, .sanctioned), .clients(page, .compared),
         ]
         return whole + users.flatMap { [Query.user($0, asOf: nil), .events($0, page)] }
     }

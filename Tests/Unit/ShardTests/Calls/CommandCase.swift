@@ -151,6 +151,8 @@ enum CommandCase: CallCase {
                 name: Sample.service, schema: .verdict, platform: $0 == .paused ? .bluesky : .x, state: $0,
                 settings: settings)
         }
+        var steered = Service(name: .followings, schema: .users, state: .active, settings: newer)
+        (steered.runs.afterStop, steered.runs.afterDiscover) = (300, 2)
         return [
             DomainConfiguration(version: UInt64.max, services: services, settings: cluster),
             DomainConfiguration(
@@ -158,6 +160,7 @@ enum CommandCase: CallCase {
                 settings: cluster, shardCount: 16),
             DomainConfiguration(version: 0, services: [], settings: ClusterSettings()),
             DomainConfiguration(version: 2, services: [], settings: cluster, shardCount: 16, stateVersion: 4),
+            DomainConfiguration(version: 3, services: [steered], settings: cluster, shardCount: 16, stateVersion: 14),
         ]
     }
 }

@@ -52,10 +52,10 @@ enum OutcomeCase: CallCase {
         case .asked: Sample.asks.map { .asked($0) }
         case .ending: [.ending(generation: 0, open: []), .ending(generation: UInt64.max, open: Sample.asks)]
         case .added:
-            [(0, []), (4, []), (0, [5])].map { (unsuitable: Int, blocked: [Int]) in
+            [(0, [], 0), (4, [], 0), (0, [5], 0), (0, [], 6)].map { (unsuitable: Int, blocked: [Int], checked: Int) in
                 var tally = UserTally()
                 (tally.added, tally.existing, tally.marked, tally.accountMismatches) = (1, 2, 3, [0, 499])
-                (tally.unsuitable, tally.blocked) = (unsuitable, blocked)
+                (tally.unsuitable, tally.blocked, tally.checkedBefore) = (unsuitable, blocked, checked)
                 return .added(tally)
             }
         case .marked:
