@@ -138,10 +138,14 @@ package struct ClusterScripts {
                 let remedy = "Add a node under a new name and remove \(node.name)"
                 throw LocalFailure("the data folder of \(node.name) is empty: its disk is lost. \(remedy)")
             }
-            if node.isRunning { throw LocalFailure("node \(node.name) runs already") }
         }
-        for node in nodes { try launch(node) }
-        for node in nodes {
+        let running: [String] = nodes.filter(\.isRunning).map(\.name)
+        let stopped: [NodeProcess] = nodes.filter { !running.contains($0.name) }
+        let skipped: [String] = running.map { "node \($0) runs already" }
+        guard !stopped.isEmpty else { throw LocalFailure(skipped.joined(separator: "; ")) }
+        for line in skipped { say(line) }
+        for node in stopped { try launch(node) }
+        for node in stopped {
             let obstacle = try waitUntilReady(node, orBlocked: true)
             say(obstacle.map { "\(node.name) runs, and waits: \($0)" } ?? "\(node.name) is ready at \(node.base)")
         }

@@ -50,6 +50,7 @@ struct ScriptTests {
         let hasEnvironment = Files.lines("/proc/\(pid)/environ").joined().contains("STARTED_BY=start-node n1")
         #expect(hasEnvironment)
         try await run("cluster-down", says: "is kept")
+        try await run("cluster-up 1", status: 1, says: "holds a cluster; Scripts/start-node n1 --dir")
         try node.wipe()
         try await run("start-node n1", status: 1, says: "its disk is lost")
         try await run("cluster-down --wipe", says: "removed")
