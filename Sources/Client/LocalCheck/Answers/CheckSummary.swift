@@ -210,7 +210,9 @@ struct CheckSummary: Encodable, Sendable {
         let missing: [String] = [
             (total(\.notChecked), "flagged notChecked"), (total(\.failed), "flagged failed"),
         ].compactMap { $0 > 0 ? "\($0) \($0 == 1 ? "row is" : "rows are") \($1)" : nil }
-        let lists: [String] = unreadLists > 0 ? ["\(unreadLists) lists of the graph are not read"] : []
+        let unread: String =
+            "\(Wording.count(unreadLists, "list")) of the graph \(unreadLists == 1 ? "is" : "are") not read"
+        let lists: [String] = unreadLists > 0 ? [unread] : []
         var reasons: [String] = remarks
         if total(\.namesTaken) > 0 {
             reasons.append(

@@ -93,6 +93,28 @@ struct CheckCrew: Sendable {
 
     // MARK: Work
 
+    /// What an earlier run has done, such as "3 accounts are answered"; `nil` if it has done nothing.
+    func earlierWork() async throws -> String? {
+        let accounts: Int = progress.accounts(where: \.isDone)
+        let lists: Int = plan.depth > 0 ? try await finishedLists() : 0
+        var parts: [String] = []
+        if accounts > 0 { parts.append(accounts == 1 ? "1 account is answered" : "\(accounts) accounts are answered") }
+        if lists > 0 { parts.append(lists == 1 ? "1 list is read" : "\(lists) lists are read") }
+        return parts.isEmpty ? nil : parts.joined(separator: " and ")
+    }
+
+    private func finishedLists() async throws -> Int {
+        try await ClusterClient.with(ClusterClient(nodes: [NodeAddress(socket: socket)])) { client in
+            var count: Int = 0
+            for platform in Platform.allCases {
+                for question in questions where question != .dm {
+                    count += try await client.counts(of: question.service(on: platform)).byVerdict["listed"] ?? 0
+                }
+            }
+            return count
+        }
+    }
+
     /// Returns when nothing is left that the volunteers can do.
     ///
     /// - Parameter seeds: the accounts of the file, which are needed for `--depth` only.

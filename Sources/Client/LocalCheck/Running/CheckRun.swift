@@ -155,8 +155,9 @@ struct CheckRun: Sendable {
         let crew = try await CheckCrew(
             plan, columns: file.source.origin.isFile ? columns.map(\.input.heading) : [], socket: node.socket,
             datasets: datasets, progress: progress)
-        let done = progress.accounts(where: \.isDone)
-        let resumption = done > 0 ? kept.announcement(of: "\(done) accounts are answered") : nil
+        let restart: String? = file.source.origin.isFile ? kept.replaceEarlierWork(on: source.file) : nil
+        let resumption: String? =
+            try await crew.earlierWork().map { kept.announcement(of: $0) } ?? (plan.fresh ? nil : restart)
         if let resumption, !plan.json { Terminal.printError(resumption) }
         // Ask before the signal handler is installed, so that Ctrl-C still ends the prompt.
         try crew.confirmCost()

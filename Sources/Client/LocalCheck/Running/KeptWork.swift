@@ -14,6 +14,9 @@ final class KeptWork: Sendable {
     /// A file in the folder. Its time says when the work began, and a running check holds its lock.
     private static let marker: String = "begun"
 
+    /// Another file in the folder. It has a hash of the input's path, until a run on changed input has taken its place.
+    private static let inputMarker: String = "input"
+
     private let parent: String
     let path: String
     /// The options that invalidate saved work when they change.
@@ -54,11 +57,35 @@ final class KeptWork: Sendable {
 
     /// Tells the user that a run goes on with this work, of which `done` says how far it has come.
     func announcement(of done: String, offersFreshStart: Bool = true) -> String {
-        let began =
-            try? FileManager.default.attributesOfItem(atPath: "\(path)/\(Self.marker)")[.modificationDate] as? Date
-        let age = Wording.duration(seconds: max(1, Date().timeIntervalSince(began ?? Date())))
-        return "going on: \(done) already, by a run that began \(age) ago"
+        "going on: \(done) already, by a run that began \(Self.age(of: path)) ago"
             + (offersFreshStart ? "; --fresh starts again" : "")
+    }
+
+    /// Records that this is now the work on the file. If other work on it is unfinished, returns the notice that this
+    /// run does not go on with that. The other work stays until it expires.
+    func replaceEarlierWork(on file: String) -> String? {
+        let input = Data(SHA256.hash(Array(URL(filePath: file).resolvingSymlinksInPath().path.utf8)))
+        var notice: String?
+        for name in (try? FileManager.default.contentsOfDirectory(atPath: parent)) ?? [] {
+            let other: String = "\(parent)/\(name)"
+            // This process holds its own folder, so that is skipped like those of other running checks.
+            guard FileManager.default.contents(atPath: "\(other)/\(Self.inputMarker)") == input,
+                let lock = Self.lock(other)
+            else { continue }
+            unlink("\(other)/\(Self.inputMarker)")
+            close(lock)
+            notice =
+                "starting again: the file or the options have changed since the unfinished run that began "
+                + "\(Self.age(of: other)) ago. To go on with that run, repeat it with the file as it was"
+        }
+        // Without the marker, only this notice is lost.
+        try? input.write(to: URL(filePath: "\(path)/\(Self.inputMarker)"))
+        return notice
+    }
+
+    private static func age(of folder: String) -> String {
+        let began = try? FileManager.default.attributesOfItem(atPath: "\(folder)/\(marker)")[.modificationDate] as? Date
+        return Wording.duration(seconds: max(1, Date().timeIntervalSince(began ?? Date())))
     }
 
     func remove() { try? FileManager.default.removeItem(atPath: path) }
