@@ -180,7 +180,9 @@ await tab.evaluate("fetch('/v1/datasets/replaced', { method: 'DELETE' })");
 await tab.fill("#organiser", "ben");
 await tab.click("#new-organiser button");
 const link = await until("there is a link", () => tab.evaluate("document.querySelector('#organiser-link').value"));
-await (await browser.open(link, "", true)).shows("main", /A pack/);
+const colleague = await browser.open(link, "", true);
+await colleague.click("form button");
+await colleague.shows("main", /A pack/);
 await tab.shows("#organisers", /ben/);
 await checkLayout(tab, "duties");
 

@@ -150,7 +150,7 @@ CHANGE_NO_SHARD = {
     "POST /v1/backup/shards/{}", "POST /v1/dataset-previews", "POST /v1/sign-in-links",
     # They change only the registry, which is copied in one piece.
     "POST /v1/backup/done", "POST /v1/invites", "DELETE /v1/invites/{}", "POST /v1/join-tokens", "POST /v1/operators",
-    "DELETE /v1/operators/{}", "POST /v1/sessions", "DELETE /v1/sessions",
+    "DELETE /v1/operators/{}", "POST /v1/sessions", "DELETE /v1/sessions", "POST /signin",
     # They move replicas, and leave their contents as they are.
     "DELETE /v1/nodes/{}", "POST /v1/nodes/{}/drain", "POST /v1/nodes/{}/undrain", "POST /v1/shards/{}/move",
 }

@@ -66,7 +66,7 @@ struct DutyPages {
         <form id="new-organiser" data-own><label for="organiser">Add an organiser, who can see and do all that you can. Their name, in \
         small letters and digits:</label><div class="controls">
         <input id="organiser" type="text" required pattern="[a-z0-9][a-z0-9\\-]{0,31}"><button>Add</button></div>
-        <div id="keys" hidden><label for="organiser-link">A link that signs them in once, within ten minutes</label>
+        <div id="keys" hidden><label for="organiser-link">A link to send them. Its button signs them in once, within ten minutes</label>
         <div class="controls"><input id="organiser-link" type="text" readonly></div>
         <label for="organiser-token">Their token, for signing in later. It is not shown again.</label>
         <div class="controls"><input id="organiser-token" type="text" readonly></div><p id="reach" class="note"></p></div></form>

@@ -17,6 +17,16 @@ extension Dashboard {
         return DashboardPage(title: "Sign in", sections: [form], isLive: false).answer(status)
     }
 
+    /// The page behind a link that was sent to a colleague. Only its button spends the link.
+    package static func signIn(as name: String, byOffer offer: String) -> Answer {
+        let form: HTML = """
+            <section class="card narrow"><form method="post" action="/signin?offer=\(offer)">
+            <p>This link signs you in as the organiser <b translate="no">\(name)</b>. It works once.</p>
+            <div class="buttons"><button>Sign in</button></div></form></section>
+            """
+        return DashboardPage(title: "Sign in", sections: [form], isLive: false).answer(200)
+    }
+
     /// The same answer as a page, if it is a problem.
     package static func page(for answer: Answer, to target: String) -> Answer {
         guard answer.status >= 400, let problem = try? JSONCoding.decode(Problem.self, from: answer.bytes) else {

@@ -36,7 +36,7 @@ package struct Endpoints: Sendable {
         ]
         let last: [[Route]] = [trust, datasets, datasetViews, notes, privateLeases, signIn]
         let operations: RouteTable = RouteTable(Array((first + last).joined()))
-        let pages: [[Route]] = [dashboard(reading: operations), [signInPage], publicPages(reading: operations)]
+        let pages: [[Route]] = [dashboard(reading: operations), signInPages, publicPages(reading: operations)]
         let routes: [Route] = Array((first + pages + last).joined())
         return RouteTable(routes + [OpenAPIDocument.route(describing: routes)])
     }

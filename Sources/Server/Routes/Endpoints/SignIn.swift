@@ -20,29 +20,48 @@ extension Endpoints {
             Route(CreateSignInLink.self) { _, call in
                 let (text, expiresAt) = try await sessions(for: call).seal(call.authorization ?? "", as: .link)
                 return .with {
-                    ($0.link, $0.expiresAt) = ("\(environment.address.origin)/signin?link=\(text)", expiresAt.date)
+                    $0.link = "\(environment.address.origin)/signin?link=\(text)"
+                    $0.linkToSend = "\(environment.address.origin)/signin?offer=\(text)"
+                    $0.expiresAt = expiresAt.date
                 }
             },
         ]
     }
 
-    /// The form, or with a link the way into the console.
-    var signInPage: Route {
-        let link: QueryParameter = QueryParameter("link", .text(.length(0...1000)), "from POST /v1/sign-in-links")
-        return Route(
-            method: .GET, path: "/signin", summary: "Sign in to the console", access: .anyone, query: [link],
-            replies: [.text("text/html", "The form"), .text("text/html", "Signed in by the link", status: 303)],
-            problems: [.unauthenticated, .conflict, .unavailable, .timeout]
+    /// The form for a token, and the two ways in by a link. Chats and mail scanners fetch every link that they see, so one
+    /// that is sent to a person only shows a button.
+    var signInPages: [Route] {
+        let link = QueryParameter("link", .text(.length(0...1000)), "from the link of POST /v1/sign-in-links")
+        let offer = QueryParameter("offer", .text(.length(0...1000)), "from its linkToSend")
+        let signedIn: Success = .text("text/html", "Signed in by the link", status: 303)
+        let problems: [ProblemKind] = [.unauthenticated, .conflict, .unavailable, .timeout]
+        let page = Route(
+            method: .GET, path: "/signin", summary: "Sign in to the console", access: .anyone, query: [link, offer],
+            replies: [.text("text/html", "The form, or the button for an offer"), signedIn], problems: problems
         ) { call in
             // A program that only checks the link must not spend it.
-            guard let text = call.query["link"], !call.isHead else { return Dashboard.signIn(status: 200) }
-            guard let sessions = Sessions(environment), let ticket = sessions.open(text, as: .link) else {
-                throw HTTPProblem.unauthenticated
-            }
-            try await call.made(by: Caller(authorization: ticket.authorization)).run(ticket.spending)
-            let onward: Answer = Answer.text(303, "text/html; charset=utf-8", []).with("Location", "/")
-            return sessions.settingCookie(for: ticket.authorization, in: onward)
+            if call.isHead { return Dashboard.signIn(status: 200) }
+            if let text = call.query["link"] { return try await signIn(byLink: text, call) }
+            guard let text = call.query["offer"] else { return Dashboard.signIn(status: 200) }
+            guard let ticket = Sessions(environment)?.open(text, as: .link),
+                case .operator(let name, _) = Caller(authorization: ticket.authorization)
+            else { throw HTTPProblem.unauthenticated }
+            return Dashboard.signIn(as: name, byOffer: text)
         }
+        let button = Route(
+            method: .POST, path: "/signin", summary: "Accept an offer to sign in", access: .anyone, query: [offer],
+            replies: [signedIn], problems: problems
+        ) { try await signIn(byLink: $0.query["offer"] ?? "", $0) }
+        return [page, button]
+    }
+
+    private func signIn(byLink text: String, _ call: Call) async throws -> Answer {
+        guard let sessions = Sessions(environment), let ticket = sessions.open(text, as: .link) else {
+            throw HTTPProblem.unauthenticated
+        }
+        try await call.made(by: Caller(authorization: ticket.authorization)).run(ticket.spending)
+        let onward: Answer = Answer.text(303, "text/html; charset=utf-8", []).with("Location", "/")
+        return sessions.settingCookie(for: ticket.authorization, in: onward)
     }
 
     private func sessions(for call: Call) async throws -> Sessions {

@@ -71,6 +71,24 @@ struct SessionTests {
         }
     }
 
+    @Test("fetching a link that was sent signs nobody in and does not spend it, but its button does")
+    func linkToSend() async throws {
+        try await TestNode.run { node in
+            let link = try #require(await node.api.operate(.POST, "/v1/sign-in-links").json["linkToSend"].string)
+            let path = String(link.trimmingPrefix(node.api.base))
+            for fields in [page, [], page] {
+                let fetched = try await node.api.call(.GET, path, headers: fields)
+                #expect(fetched.text.contains("method=\"post\" action=\"\(path)\""))
+                #expect(fetched.headers.first(name: "set-cookie") == nil)
+            }
+            // The client follows the redirection, without the cookie.
+            #expect(try await node.api.call(.POST, path, headers: page).status == 200)
+            for method in [HTTPMethod.POST, .GET] {
+                #expect(try await node.api.call(method, path, headers: page).text.contains("used already"))
+            }
+        }
+    }
+
     @Test("loopback shows no dataset and no button, and a browser gets a page for every problem")
     func withoutSession() async throws {
         try await TestNode.run { node in

@@ -76,7 +76,7 @@ export function enableNewOrganiser(form) {
     input("organiser-link").value = "";
     part("keys").hidden = false;
     reveal("keys");
-    const { link } = await call("POST", "/v1/sign-in-links", { token });
+    const { linkToSend: link } = await call("POST", "/v1/sign-in-links", { token });
     input("organiser-link").value = link;
     const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(link).hostname);
     part("reach").textContent = isLocal ? "Both work on this computer only. For others, dmcheck must be started with --public-url." : "";
