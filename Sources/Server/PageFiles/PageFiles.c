@@ -15,6 +15,9 @@ static const struct {
     {"actions.js", (const unsigned char[]){
         #embed "../Pages/Assets/Console/actions.js" suffix(, 0)
     }},
+    {"anchor.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Console/anchor.js" suffix(, 0)
+    }},
     {"answers.js", (const unsigned char[]){
         #embed "../Pages/Assets/Console/answers.js" suffix(, 0)
     }},
@@ -83,6 +86,9 @@ static const struct {
     }},
     {"progress.js", (const unsigned char[]){
         #embed "../Pages/Assets/Console/progress.js" suffix(, 0)
+    }},
+    {"requirements.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Console/requirements.js" suffix(, 0)
     }},
     {"ring.css", (const unsigned char[]){
         #embed "../Pages/Assets/Console/ring.css" suffix(, 0)

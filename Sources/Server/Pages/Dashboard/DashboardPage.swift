@@ -50,9 +50,9 @@ struct DashboardPage {
         <link rel="icon" href="/assets/icon.svg"><link rel="stylesheet" href="/assets/style.css">
         <link rel="stylesheet" href="/assets/console.css"><link rel="stylesheet" href="/assets/dataset.css">
         <link rel="stylesheet" href="/assets/picture.css"><link rel="stylesheet" href="/assets/ring.css">
-        <script type="module" src="/assets/console.js"></script></head>
+        <script src="/assets/requirements.js" defer></script><script type="module" src="/assets/console.js"></script></head>
         <body><header><span class="brand"><img src="/assets/icon.svg" alt="">dmcheck</span>\(menu)</header>
-        <main\(isLive ? " data-live" : "")><div class="title"><h1>\(title)</h1>\(labels)</div>
+        <main\(isLive ? " data-live" : "")><div class="title"><h1 data-title="\(title)">\(title)</h1>\(labels)</div>
         <div id="messages"><p id="notice" role="alert" data-own></p>\(stale)</div>\(sections)</main><footer class="note">\(isLive ? "Times in tables are in UTC." : "")</footer></body></html>
 
         """

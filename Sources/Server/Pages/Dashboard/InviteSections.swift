@@ -64,7 +64,7 @@ struct InviteSections {
             <section id="rules" class="card half" data-own><h2>The page for volunteers</h2>
             <form id="rules-form" data-services="\(services.map(\.name).joined(separator: " "))">
             <label for="public-title">Who asks</label><input id="public-title" type="text" maxlength="200" value="\(settings.publicTitle ?? "")">
-            <label for="public-about">Why</label><textarea id="public-about" rows="3" maxlength="2000">\(lines)</textarea>
+            <label for="public-about">Why</label><textarea id="public-about" translate="no" rows="3" maxlength="2000">\(lines)</textarea>
             \(box("public-page", "The page is on", settings.publicPage == true))
             \(box("by-invite", "Only people with a valid invite may join", settings.enrollment == "invite"))
             \(box("sampling", "Check a sample of everybody's results", services.contains { $0.settings["trust"] == .string("sampled") }))

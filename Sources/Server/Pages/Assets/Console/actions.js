@@ -112,6 +112,7 @@ export function enableInvites(form) {
     const invite = await call("POST", "/v1/invites", { body });
     const { services } = await call("GET", "/v1/trust").catch(() => ({ services: [] }));
     const notes = [
+      ...(invite.warnings ?? []).map((/** @type {string} */ warning) => `Warning: ${warning}.`),
       invite.localOnly && "It works on this computer only. For others, dmcheck must be started with --public-url.",
       invite.browsersWarn && "Browsers warn about the node's certificate. A proxy with --public-url ends that.",
       settings.enrollment === "open"

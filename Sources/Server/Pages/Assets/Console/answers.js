@@ -1,6 +1,7 @@
 // A dataset's answer table, with its filters and counts. The page's address holds the view, and the node does the work.
 
-import { call, find, input, part, queryText } from "./api.js";
+import { withoutAnchor } from "./anchor.js";
+import { call, find, input, messageOf, part, queryText } from "./api.js";
 import { element, number } from "./common.js";
 import { keepFocusInSight } from "./live.js";
 import { showMadeUpRows } from "./madeup.js";
@@ -82,7 +83,7 @@ class AnswerTable {
       onSort: (sort, isDescending) => this.change({ sort, descending: isDescending ? "true" : "" }),
       onSaved: () => this.#recount(),
     });
-    if (this.#address.size === 0 && senders().length > 0) this.#address.set("worklist", "true");
+    if (String(this.#address) === "" && senders().length > 0) this.#address.set("worklist", "true");
     for (const name of views) if (this.#address.get(name) === "false") this.#address.delete(name);
     this.#fillForm();
     if (["only", "flags", "changed", "via"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
@@ -143,7 +144,7 @@ class AnswerTable {
     this.#asked++;
     part("rows").ariaBusy = "true";
     if (Number(part("state").dataset.rows) > manyRows) this.say("Going through the rows…");
-    await this.#read().catch(error => error.name === "AbortError" || this.say(error.message));
+    await this.#read().catch(error => error.name === "AbortError" || this.say(messageOf(error)));
     if (--this.#asked === 0) part("rows").ariaBusy = "false";
   }
 
@@ -186,7 +187,7 @@ class AnswerTable {
   async #recount() {
     if (this.#asked > 0 || !this.#rows.isDrawn) return;
     const start = performance.now();
-    await this.#read(true).catch(error => error.name === "AbortError" || this.say(error.message));
+    await this.#read(true).catch(error => error.name === "AbortError" || this.say(messageOf(error)));
     this.#restsUntil = performance.now() + restFactor * (performance.now() - start);
   }
 
@@ -247,7 +248,8 @@ class AnswerTable {
     this.isBehind = Boolean(view.outdatedSince) || isHeldBack;
     if (!keepsRows && !isHeldBack) {
       if (this.#page > 1 && view.offset >= view.matching) return this.change({});
-      this.#showRows(view, askedAt);
+      if (this.#asked > 0) withoutAnchor(() => this.#showRows(view, askedAt));
+      else this.#updateRows(view, askedAt);
     }
     const showCounts = () => {
       showMadeUpRows(part("answers"), this.#path, view.flags.demo ?? 0);
@@ -305,6 +307,13 @@ class AnswerTable {
     return before !== this.#shown.set(name, JSON.stringify(contents)).get(name);
   }
 
+  /** Shows rows that nobody has asked for. One that stays only for the pointer goes with a later update. @param {View} view @param {number} askedAt @returns {void} */
+  #updateRows(view, askedAt) {
+    const table = this.#rows.withRowUnderPointer(view);
+    if (table !== view) this.isBehind = true;
+    this.#showRows(table, askedAt);
+  }
+
   /** @param {import("./rows.js").Table} table @param {number} askedAt @returns {void} */
   #showRows(table, askedAt) {
     this.#checkOfRows = part("state").dataset.checked;
@@ -320,7 +329,8 @@ class AnswerTable {
       select("flag").replaceChildren(new Option("Any", ""), ...present.map(name => new Option(flagWords[name] ?? name, name)));
     }
     select("flag").value = flag;
-    if (this.#isNew("senders", senders())) select("via").replaceChildren(new Option("Any", ""), ...senders().map(name => new Option(name)));
+    if (this.#isNew("senders", senders()))
+      select("via").replaceChildren(new Option("Any", ""), ...senders().map(name => new Option(name, name)));
     select("via").value = this.#address.get("via") ?? "";
     const group = this.#address.get("group") ?? "";
     const titles = [...new Set([...groupTitles, group])].filter(Boolean);
@@ -431,13 +441,14 @@ export function enableAnswers(section) {
   part("filter").addEventListener("submit", event => event.preventDefault());
   part("clear").addEventListener("click", () => table.showOnly());
   part("last-check").addEventListener("click", event => {
-    if (!(event.target instanceof HTMLAnchorElement) || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    const link = event.target instanceof Element ? event.target.closest("a") : null;
+    if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
     part("tab-people").click();
-    table.showOnly({ ...parametersOf("all"), ...Object.fromEntries(new URL(event.target.href).searchParams) });
+    table.showOnly({ ...parametersOf("all"), ...Object.fromEntries(new URL(link.href).searchParams) });
   });
   document.addEventListener("refreshed", () => table.catchUp());
-  part("earlier").addEventListener("click", () => table.turn(-1).catch(error => table.say(error.message)));
+  part("earlier").addEventListener("click", () => table.turn(-1).catch(error => table.say(messageOf(error))));
   part("later").addEventListener("click", () => table.turn(1));
   follow(
     () => table.update().then(() => table.isBehind && "behind"),

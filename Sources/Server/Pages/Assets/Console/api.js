@@ -86,6 +86,15 @@ export const input = id => find(id, HTMLInputElement);
 /** Scrolls just enough to show what a click has brought about. @param {string} id @returns {void} */
 export const reveal = id => part(id).scrollIntoView({ block: "nearest" });
 
+/** What to tell the reader about an error. The text of a script's own fault would not help. @param {unknown} error @returns {string} */
+export function messageOf(error) {
+  const isFault = [TypeError, RangeError, ReferenceError, SyntaxError, DOMException].some(kind => error instanceof kind);
+  if (error instanceof Error && !isFault) return error.message;
+  if (error instanceof Error && error.name === "TimeoutError") return "The answer has taken too long.";
+  console.warn(error);
+  return "That has not worked. If it fails again, reload the page.";
+}
+
 /** @param {string} text @param {"failed" | "done" | "waiting"} [state] @returns {void} */
 export function tell(text, state = "failed") {
   part("notice").dataset.state = state;
@@ -118,7 +127,7 @@ export async function attempt(steps) {
   try {
     await steps();
   } catch (error) {
-    if (error instanceof Error && error.name !== "AbortError") tell(error.message);
+    if (error instanceof Error && error.name !== "AbortError") tell(messageOf(error));
   }
 }
 

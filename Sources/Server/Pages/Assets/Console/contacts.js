@@ -1,6 +1,6 @@
 // What the node has recorded about the accounts on the screen, and the changes that are on their way there.
 
-import { call, idInPath, part } from "./api.js";
+import { call, idInPath, messageOf, part } from "./api.js";
 import { element } from "./common.js";
 
 /**
@@ -96,7 +96,7 @@ export class Contacts {
     if (this.#failures.size === 0) part("note-saved").textContent = "Saving…";
     await this.inTurn(id, steps).then(
       () => this.#failures.delete(subject),
-      error => this.#failures.set(subject, `${subject} is not saved yet. ${error.message}`),
+      error => this.#failures.set(subject, `${subject} is not saved yet. ${messageOf(error)}`),
     );
     const failures = [...this.#failures.values()];
     const warning = failures.length > 0 ? ["Please keep this page open until everything is saved.", ...failures].join("\n") : "";

@@ -1,5 +1,6 @@
 // Keeps a page up to date. It reads the page again and changes only what differs, so the focus and selections stay.
 
+import { holdAnchor } from "./anchor.js";
 import { part } from "./api.js";
 import { sleep } from "./common.js";
 
@@ -15,6 +16,20 @@ addEventListener("pageshow", () => (isLeaving = false));
 const isSamePlace = (one, other) =>
   one.nodeName === other.nodeName && (!(one instanceof Element && other instanceof Element) || one.id === other.id);
 
+/** What translated elements said before their translation. @type {WeakMap<Element, string>} */
+const originals = new WeakMap();
+
+/**
+ * A browser's translator puts each text into a `font` element. That stays until the text itself changes.
+ * @param {Element} shown @param {Element} fresh @returns {boolean}
+ */
+function keepsTranslation(shown, fresh) {
+  if (![...shown.children].some(child => child.localName === "font")) return false;
+  const before = originals.get(shown);
+  originals.set(shown, fresh.innerHTML);
+  return before === fresh.innerHTML;
+}
+
 /** Makes `shown` equal to `fresh`, and takes nodes from that. @param {Node} shown @param {Node} fresh @returns {void} */
 export function update(shown, fresh) {
   if (!(shown instanceof Element && fresh instanceof Element)) {
@@ -24,6 +39,7 @@ export function update(shown, fresh) {
   if (shown.hasAttribute("data-own") || shown.isEqualNode(fresh)) return;
   for (const name of shown.getAttributeNames()) if (!fresh.hasAttribute(name)) shown.removeAttribute(name);
   for (const { name, value } of fresh.attributes) if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
+  if (keepsTranslation(shown, fresh)) return;
   // A node that stays is never moved, because that would take its focus.
   const rest = [...shown.childNodes];
   const wanted = [...fresh.childNodes];
@@ -55,6 +71,7 @@ export function keepFocusInSight(change) {
   const focused = document.querySelector(`:is(${guardedControls}):focus-visible`);
   const wasInSight = focused !== null && isInSight(focused);
   change();
+  holdAnchor();
   if (wasInSight && !isInSight(focused)) focused.scrollIntoView({ block: "nearest" });
 }
 

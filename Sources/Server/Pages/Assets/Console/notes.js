@@ -34,7 +34,8 @@ export class Notes {
     /** @type {<Kind extends HTMLElement>(event: string, kind: new () => Kind, handle: (control: Kind, id: string, name: string) => void) => void} */
     const listen = (event, kind, handle) =>
       place.addEventListener(event, ({ target }) => {
-        if (target instanceof kind && target.dataset.id) handle(target, target.dataset.id, target.dataset.account ?? "");
+        const found = target instanceof Element ? target.closest("[data-id]") : null;
+        if (found instanceof kind) handle(found, found.dataset.id ?? "", found.dataset.account ?? "");
       });
     listen("focusin", HTMLTextAreaElement, (field, id, name) => this.#draftOf(id, name, field.value));
     listen("input", HTMLTextAreaElement, (field, id, name) => this.#write(id, name, field.value));
@@ -74,8 +75,8 @@ export class Notes {
     const box = element("div", { className: "two-texts", role: "alert" }, `A colleague has ${note ? "changed" : "erased"} this note.`);
     if (note) box.append(element("blockquote", { dir: "auto" }, note));
     if (!this.#drafts.get(id)?.isChanged) return box;
-    const buttons = Object.keys(settlements).map(textContent =>
-      control("button", { type: "button", className: "quiet", textContent }, { id }),
+    const buttons = Object.keys(settlements).map(settlement =>
+      control("button", { type: "button", className: "quiet", textContent: settlement }, { id, settlement }),
     );
     box.append(element("p", {}, "Yours, above, is not saved yet."), element("div", { className: "buttons" }, ...buttons));
     return box;
@@ -112,7 +113,7 @@ export class Notes {
     const draft = this.#drafts.get(id);
     if (!draft) return;
     const theirs = this.#contacts.of(id).note;
-    Object.assign(draft, { text: settlements[button.textContent](draft, theirs), seen: theirs });
+    Object.assign(draft, { text: settlements[button.dataset.settlement ?? ""](draft, theirs), seen: theirs });
     button.closest("td")?.querySelector("textarea")?.focus();
     this.#saveTexts();
   }

@@ -184,8 +184,14 @@ export class Picture {
     this.#canvas.ariaLabel = `${this.#summary.textContent} The arrow keys move the picture.`;
 
     const offer = (/** @type {HTMLSelectElement} */ select, /** @type {string[][]} */ choices) => {
-      const chosen = select.selectedOptions[0]?.text;
-      select.replaceChildren(...choices.map(([text, value]) => new Option(text, value, false, text === chosen)));
+      const chosen = select.selectedOptions[0]?.dataset.name;
+      const options = choices.map(([name, value]) => {
+        const option = new Option(name, value, false, name === chosen);
+        // A translator changes the text, and a column's value changes with its place.
+        option.dataset.name = name;
+        return option;
+      });
+      select.replaceChildren(...options);
     };
     const answers = nodes.some(node => node.canWrite)
       ? [

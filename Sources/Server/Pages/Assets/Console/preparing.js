@@ -1,5 +1,6 @@
 // Says how far the node is while it reads a large dataset for sorting, search and filters.
 
+import { holdAnchor } from "./anchor.js";
 import { call, part } from "./api.js";
 import { sleep } from "./common.js";
 
@@ -61,5 +62,6 @@ function keepRowsInPlace(change) {
   summary.style.minHeight = `${summary.getBoundingClientRect().height}px`;
   addEventListener("resize", releaseSummary);
   change();
+  holdAnchor();
   scrollBy({ top: rows.getBoundingClientRect().top - before, behavior: "instant" });
 }

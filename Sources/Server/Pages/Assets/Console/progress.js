@@ -1,6 +1,6 @@
 // Keeps what a dataset's page shows in step with its progress.
 
-import { part } from "./api.js";
+import { messageOf, part } from "./api.js";
 import { element } from "./common.js";
 import { untilShown } from "./tabs.js";
 
@@ -37,7 +37,7 @@ export function follow(read, say, restSeconds = 0) {
     try {
       if ((await read()) !== "behind") shown = state;
     } catch (error) {
-      if (error instanceof Error && error.name !== "AbortError") say(error.message);
+      if (error instanceof Error && error.name !== "AbortError") say(messageOf(error));
     }
     isReading = false;
     restsUntil = performance.now() + Math.max(restFactor * (performance.now() - start), 1000 * restSeconds);

@@ -1,5 +1,6 @@
 // The rows on the screen. They are read again every few seconds, and only what differs is changed.
 
+import { enableAnchor, numberUnderPointer } from "./anchor.js";
 import { call } from "./api.js";
 import { ColumnChoice } from "./columns.js";
 import { element } from "./common.js";
@@ -42,9 +43,10 @@ export class ShownRows {
     this.#notes = new Notes(this.#contacts, place);
     this.#columns = new ColumnChoice(path, () => this.#draw());
     place.addEventListener("click", ({ target }) => {
-      const { heading, counts } = target instanceof HTMLElement ? target.dataset : {};
+      const { heading, counts } = (target instanceof Element && target.closest("button")?.dataset) || {};
       if (heading !== undefined) onSort(heading, heading === this.#layout.sort ? !this.#layout.isDescending : counts === "true");
     });
+    enableAnchor(place);
     // The table scrolls sideways in its own box, where `position: sticky` cannot follow the page.
     addEventListener("scroll", () => this.#keepHeadingsInSight(), { passive: true });
   }
@@ -90,6 +92,27 @@ export class ShownRows {
     this.#draw();
   }
 
+  /**
+   * The table with the row under the pointer, even if that no longer belongs there. Otherwise another person's "Write" would
+   * take the place of the one that the reader is about to press.
+   * @param {Table} table @returns {Table}
+   */
+  withRowUnderPointer(table) {
+    const shown = this.#table;
+    const place = shown?.rows.findIndex(row => row.number === numberUnderPointer()) ?? -1;
+    if (!shown || place < 0) return table;
+    const held = shown.rows[place];
+    const [before, after] = [shown, table].map(one => rowsOf(one).find(row => row.number === held.number));
+    // A corrected file may give the number to somebody else.
+    const isSamePerson = before?.added.accountID ? before.added.accountID === after?.added.accountID : before?.account === after?.account;
+    if (after && isSamePerson) return table;
+    const cells = table.headings.map(heading => before?.cells.get(heading) ?? "");
+    const rows = table.rows.filter(row => row.number !== held.number);
+    // The next page begins after the last row, so that must be one of the new ones.
+    rows.splice(Math.max(0, Math.min(place, rows.length - 1)), 0, { ...held, cells });
+    return { ...table, rows };
+  }
+
   /** Reads the same rows again. That is quick, however large the dataset is. @returns {Promise<void>} */
   async readAgain() {
     const shown = this.#table;
@@ -102,7 +125,8 @@ export class ShownRows {
     const fresh = await call("GET", `${this.#path}/view?rows=${numbers}`, { signal: AbortSignal.timeout(30_000) }).catch(() => undefined);
     this.#isReading = false;
     if (!fresh || this.#table !== shown) return;
-    this.show({ ...fresh, rows: numbers.flatMap(number => fresh.rows.find(row => row.number === number) ?? []) }, askedAt);
+    const rows = numbers.flatMap(number => fresh.rows.find(row => row.number === number) ?? []);
+    this.show(this.withRowUnderPointer({ ...fresh, rows }), askedAt);
   }
 
   /** @param {import("./rows.js").Column} column @returns {HTMLElement} */
@@ -138,7 +162,9 @@ export class ShownRows {
         cell.dataset.label = label;
         return cell;
       });
-      return element("tr", { id }, ...cells);
+      const line = element("tr", { id }, ...cells);
+      line.dataset.number = String(row.number);
+      return line;
     });
     const head = element("thead", {}, element("tr", {}, ...columns.map(column => this.#head(column))));
     const table = element("table", { className: this.#layout.isWorkList ? "worklist" : "" }, head, element("tbody", {}, ...body));

@@ -1,6 +1,6 @@
 // The button "Write", and the boxes "Contacted" and "Do not contact". A contact is only removed by somebody who has seen it.
 
-import { ask, attempt, call, idInPath, Problem, tell } from "./api.js";
+import { ask, attempt, call, idInPath, messageOf, Problem, tell } from "./api.js";
 import { element } from "./common.js";
 import { control } from "./contacts.js";
 import { profileAddress } from "./words.js";
@@ -38,7 +38,8 @@ export class Ticks {
   constructor(contacts, place) {
     this.#contacts = contacts;
     place.addEventListener("click", event => {
-      const { target, detail } = event;
+      const { detail } = event;
+      const target = event.target instanceof Element ? event.target.closest("[data-id]") : null;
       if (!(target instanceof HTMLElement)) return;
       const { id = "", account = "", does, box, dataset = "" } = target.dataset;
       // The second half of a double click must not count. It would press "Undo", or replace a colleague's contact by a new one.
@@ -141,7 +142,7 @@ export class Ticks {
         else await this.#record(id);
       });
     } catch (error) {
-      this.#warnings.set(id, `Recording failed, so the profile was not opened. ${error instanceof Error ? error.message : ""}`);
+      this.#warnings.set(id, `Recording failed, so the profile was not opened. ${messageOf(error)}`);
     }
     if (this.#warnings.has(id)) tab?.close();
     else if (!tab?.closed) tab?.location.replace(profileAddress(name, id));

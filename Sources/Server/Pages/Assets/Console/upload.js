@@ -1,6 +1,6 @@
 // The form for a new dataset: it shows how the node reads a file or what was pasted, and then sends that.
 
-import { ask, call, find, input, on, Problem, part, queryText, reveal, textTable } from "./api.js";
+import { ask, call, find, input, messageOf, on, Problem, part, queryText, reveal, textTable } from "./api.js";
 import { isAskedToCheck } from "./checking.js";
 import { element, number } from "./common.js";
 import { allDatasets, checkFollowersAgain } from "./followers.js";
@@ -133,7 +133,7 @@ class UploadForm {
       if (signal.aborted || !(error instanceof Error)) return;
       // The other groups may still be being read.
       this.#beginReading();
-      this.#say(error.message, "failed");
+      this.#say(messageOf(error), "failed");
     }
   }
 
@@ -160,7 +160,7 @@ class UploadForm {
     } catch (error) {
       if (signal.aborted || !(error instanceof Error)) return;
       input("senders").focus();
-      return this.#say(error.message, "failed");
+      return this.#say(messageOf(error), "failed");
     }
     await this.takePasted();
     if (part("preview").hidden) return;
@@ -174,7 +174,7 @@ class UploadForm {
     this.#source = source;
     // A group has no columns of its own that say who its members are.
     input("details").checked ||= Boolean(source.groups) && !this.#setting.replaces;
-    input("title").value = this.#setting.replaces ? (document.querySelector("h1")?.textContent ?? "") : source.title.slice(0, 200);
+    input("title").value = this.#setting.replaces ? (document.querySelector("h1")?.dataset.title ?? "") : source.title.slice(0, 200);
     return this.preview("");
   }
 
@@ -200,7 +200,7 @@ class UploadForm {
       const unclear = error.status === 422 ? await read("1").catch(() => null) : null;
       if (signal.aborted) return;
       if (unclear) this.#show(unclear, false, 1);
-      if (!unclear || column) this.#say(error.message, "failed");
+      if (!unclear || column) this.#say(messageOf(error), "failed");
       if (!unclear && file.name.endsWith(".xlsx") && part("sheets").hidden) part("sheet-names").hidden = false;
       if (error.message.includes("encoding")) part("encodings").hidden = false;
     }
@@ -344,7 +344,7 @@ class UploadForm {
       });
       await this.#open(name, this.#hasBluesky);
     } catch (error) {
-      this.#say(error instanceof Error ? error.message : "", "failed");
+      this.#say(messageOf(error), "failed");
     }
   }
 }

@@ -40,7 +40,7 @@ export const handle = name =>
     .split(/(?<=\.)/)
     .flatMap(textContent => [
       document.createElement("wbr"),
-      Object.assign(document.createElement("span"), { textContent, className: "unbroken" }),
+      Object.assign(document.createElement("span"), { textContent, className: "unbroken", translate: false }),
     ])
     .slice(1);
 
