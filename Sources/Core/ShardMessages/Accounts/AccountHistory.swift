@@ -105,8 +105,9 @@ package struct AccountHistory: Sendable {
     }
 
     /// The answers to `dm`. As in ``AccountState``, the last is replaced if a later check found the account gone or opted out.
-    private var verdicts: [PastCheck] {
-        let found: [PastCheck] = checks.map(\.check).filter { $0.question == .dm }
+    private var verdicts: [PastCheck] { withLaterAbsence(checks.map(\.check).filter { $0.question == .dm }) }
+
+    private func withLaterAbsence(_ found: [PastCheck]) -> [PastCheck] {
         guard let last = found.last, !last.isAbsent, let newest = presence.last,
             var absence = presence.reversed().prefix(while: { $0.isAbsent && $0.at > last.at }).last
         else { return found }
@@ -188,6 +189,14 @@ package struct AccountHistory: Sendable {
     }
 
     package var verdictChanges: [Change] { Self.changes(in: verdicts.map { ($0.at, $0.verdict.name) }) }
+
+    /// The changes in the outcomes of these questions by which the account has gone, has opted out, or has come back.
+    package func absenceChanges(for questions: [Question]) -> [Change] {
+        let outcomes: [PastCheck] = withLaterAbsence(
+            checks.map(\.check).filter { questions.contains($0.question) && $0.verdict != .unknown })
+        return zip(outcomes, outcomes.dropFirst()).filter { ($0.isAbsent || $1.isAbsent) && $0.verdict != $1.verdict }
+            .map { Change(at: $1.at, from: $0.verdict.name, to: $1.verdict.name) }
+    }
 
     package var nameChanges: [Change] {
         Self.changes(in: checks.compactMap { _, check in check.name.map { (check.at, $0.folded) } })

@@ -74,7 +74,12 @@ package struct DatasetChanges: Sendable {
                 try changes.add(kind, of: member.number, from: change.from, to: change.to, at: change.at)
             }
         }
-        if record.questions.contains(.dm) { try add("verdict", history.verdictChanges, within: times(for: [.dm])) }
+        if record.questions.contains(.dm) {
+            try add("verdict", history.verdictChanges, within: times(for: [.dm]))
+        } else {
+            // An absent account takes its follows out of the graph, and no other row would say why.
+            try add("verdict", history.absenceChanges(for: record.questions), within: times(for: record.questions))
+        }
         try add("name", history.nameChanges, within: times(for: record.questions))
         let start: Timestamp = startOfPrivateChanges(of: member.row, history, within: times(for: record.questions))
         for change in member.row.privateChanges where change.at >= start {
