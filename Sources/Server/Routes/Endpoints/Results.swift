@@ -38,7 +38,7 @@ extension Endpoints {
         -> ReportReceipt
     {
         if report.isMalformed {
-            let first = report.firstFault.map { " The first error is \($0)." } ?? ""
+            let first = report.firstFault.map { " The first error is \($0)." } ?? " A row must be an object."
             throw MalformedCall(.invalidFields("None of the rows is well-formed." + first, field: "results"))
         }
         do {
@@ -66,6 +66,7 @@ private struct ReportRows {
     /// The original index of each valid row.
     private var positions: [Int] = []
     private var rejectedHere: [Rejected] = []
+    private var rowsWithUnknownField: Set<Int> = []
     private var count = 0
 
     private static let outcomes = Values.Service.Schema.users.verdicts
@@ -84,6 +85,7 @@ private struct ReportRows {
         var fault: String?
         var row = ReportRow()
         guard row.read(value, fault: &fault) else {
+            if row.hasUnknownField { rowsWithUnknownField.insert(count) }
             return reject(value["screenName"]?.string, .malformedRow, field: fault)
         }
         let name = ScreenName(row.screenName)
@@ -123,9 +125,12 @@ private struct ReportRows {
         (rows, positions) = ([], [])
     }
 
-    /// The path of the first malformed field.
+    /// The path of the first malformed field, and what was expected if the field is unknown.
     var firstFault: String? {
-        rejectedHere.first { $0.field != nil }.flatMap { row in row.field.map { "results[\(row.index)].\($0)" } }
+        guard let row = rejectedHere.first(where: { $0.field != nil }), let field = row.field else { return nil }
+        let path: String = "results[\(row.index)].\(field)"
+        guard rowsWithUnknownField.contains(row.index) else { return path }
+        return "\(path), which is an unknown field: a list belongs in related, and a verdict in verdict"
     }
 
     private mutating func reject(_ screenName: String?, _ reason: RowRejection, field: String? = nil) {
@@ -161,8 +166,9 @@ private struct ReportRow {
 
     /// The fields of schema `users`. A row without `verdict` is of that schema.
     var list: ListFields?
+    private(set) var hasUnknownField: Bool = false
 
-    /// Parses a row in one pass. Returns `false` if it is malformed, and sets `fault` if a known field is the cause.
+    /// Parses a row in one pass. Returns `false` if it is malformed, and sets `fault` if a field is the cause.
     @inline(__always)
     mutating func read(_ value: ParsedJSON, fault: inout String?) -> Bool {
         guard value.kind == .object else { return false }
@@ -195,7 +201,8 @@ private struct ReportRow {
                 if let value = field.read(member) { details[field.name] = value } else { fault = field.name }
             } else {
                 if list == nil { list = ListFields() }
-                guard list?.read(key, member, fault: &fault) == true else { return false }
+                hasUnknownField = list?.read(key, member, fault: &fault) != true
+                if hasUnknownField { fault = InvalidRow.shown(key.text) }
             }
             if fault != nil { return false }
         }

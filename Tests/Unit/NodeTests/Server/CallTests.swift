@@ -84,7 +84,7 @@ struct CallTests {
                     "1 b b invalidScreenName", "2  malformedRow", "3 c invalidVerdict", "5 e malformedRow",
                     "6 f malformedRow",
                 ])
-            #expect(root["rejected"]?.elements.compactMap { $0["field"]?.string } == ["checkedAt"])
+            #expect(root["rejected"]?.elements.compactMap { $0["field"]?.string } == ["extra", "checkedAt"])
 
             let refused = try #require(
                 try await server.send(
