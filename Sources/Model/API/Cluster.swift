@@ -141,6 +141,12 @@ public struct Cluster: Model {
         public var leftOut: Bool?
         /// When the answering node found it dead; `nil` if it is not dead, or that node does not know.
         public var downSince: Date?
+        /// The end of its public certificate, from 14 days before.
+        public var certificateExpiresAt: Date?
+        /// `true` if its public certificate has expired.
+        public var certificateExpired: Bool?
+        /// The address of a trusted proxy that passes volunteers on to it without their addresses.
+        public var proxyWithoutClients: String?
 
         package init() {}
 

@@ -55,10 +55,14 @@ public struct Invite: Model {
     public var localOnly: Bool?
     /// Whether a browser warns about the certificate, because only the cluster's own authority has signed it.
     public var browsersWarn: Bool?
+    /// `true` if browsers refuse the link, because the node's public certificate has expired.
+    public var certificateExpired: Bool?
+    /// What is wrong with the node's public certificate or its proxy, and what to do; `nil` if nothing is.
+    public var warnings: [String]?
 
     package static let schemaNote: String =
         "id: names the invite in the records of its clients; localOnly: other machines cannot use the link; "
-        + "browsersWarn: about the certificate"
+        + "browsersWarn: about the certificate; warnings: about the public certificate or the proxy, prose"
     package init() {}
 }
 

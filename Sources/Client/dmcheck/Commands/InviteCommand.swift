@@ -39,19 +39,16 @@ struct InviteCommand: AsyncParsableCommand {
             for note in notes(on: made, try? await cluster.answer(to: .settings).value) {
                 Terminal.printError("dmcheck: \(note)")
             }
-            guard !vouch, let unchecked = try? await uncheckedServices(), let first = unchecked.first else { return }
-            Terminal.printError(
-                "dmcheck: one volunteer's result decides in \(unchecked.joined(separator: ", ")), "
-                    + "because spot checks are off. "
-                    + "If strangers take part, turn them on for each service that you use: \(cluster.advice("service set \(first) trust=sampled"))"
-            )
+            if !vouch, let advice = try? await adviceOnSpotChecks() { Terminal.printError("dmcheck: \(advice)") }
         }
 
         /// Notes for the operator: who can reach the link, whether the page for volunteers is on, and whether an invite
         /// is needed at all.
         private func notes(on invite: Invite, _ settings: Settings?) -> [String] {
-            var notes: [String] = []
-            if invite.localOnly == true {
+            var notes: [String] = (invite.warnings ?? []).map { "warning: \($0)" }
+            if invite.certificateExpired == true {
+                notes.append("the link does not work in a browser until the certificate is renewed")
+            } else if invite.localOnly == true {
                 notes.append(
                     "the link works on this machine only; for others, start the node with --public-url, or with --http and --advertise"
                 )
@@ -79,18 +76,30 @@ struct InviteCommand: AsyncParsableCommand {
             return notes
         }
 
-        /// The services in which one result decides: those with unfinished tasks, or all if none has any.
-        private func uncheckedServices() async throws -> [String] {
-            try await cluster.connected { client in
-                var (all, busy): ([Service], [Service]) = ([], [])
+        /// Advice about the services in use in which one result decides; `nil` if there are none.
+        private func adviceOnSpotChecks() async throws -> String? {
+            let services: [(service: Service, counts: Counts)] = try await cluster.connected { client in
+                var found: [(service: Service, counts: Counts)] = []
                 for try await service in client.items(of: .services) where service.state != "revoked" {
-                    all.append(service)
-                    if try await client.send(.counts(service: service.name)).unfinished > 0 { busy.append(service) }
+                    found.append((service, try await client.send(.counts(service: service.name))))
                 }
-                return (busy.isEmpty ? all : busy)
-                    .filter { $0.settings["trust"] != .string("sampled") && $0.settings["redundancy"] == .integer(1) }
-                    .map(\.name)
+                return found
             }
+            let busy: [Service] = services.filter { $0.counts.unfinished > 0 }.map(\.service)
+            let used: [Service] = busy.isEmpty ? services.filter { $0.counts.done > 0 }.map(\.service) : busy
+            guard !used.isEmpty else {
+                // Nothing tells yet which platform and questions the operator wants, unless she has chosen already.
+                guard services.allSatisfy(\.service.takesOneResult) else { return nil }
+                return "one volunteer's result decides, because spot checks are off. If strangers take part, turn "
+                    + "them on for each service that you will use (\(cluster.advice("service list"))): "
+                    + cluster.advice("service set SERVICE trust=sampled")
+            }
+            let unchecked: [String] = used.filter(\.takesOneResult).map(\.name)
+            guard let first = unchecked.first else { return nil }
+            return
+                "one volunteer's result decides in \(unchecked.joined(separator: ", ")), because spot checks are off. "
+                + "If strangers take part, turn them on for each service that you use: "
+                + cluster.advice("service set \(first) trust=sampled")
         }
     }
 
@@ -136,6 +145,12 @@ extension ClusterOptions {
     fileprivate var openEnrollment: String {
         "enrollment is open, so anybody can join without an invite, or with one that has ended; to require one: "
             + advice("settings set enrollment=invite")
+    }
+}
+
+extension Service {
+    fileprivate var takesOneResult: Bool {
+        settings["trust"] != .string("sampled") && settings["redundancy"] == .integer(1)
     }
 }
 

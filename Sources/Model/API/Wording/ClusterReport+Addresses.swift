@@ -1,6 +1,7 @@
+import Foundation
 import Values
 
-/// Advice about `--join` and `--advertise`. A node's log and `node list` use the same words.
+/// Advice about a node's addresses, its public certificate and its proxy. A node's log and `node list` use the same words.
 extension Wording {
     /// - Parameter isAlone: whether the node is the only member of its cluster.
     package static func otherCluster(at addresses: [String], joinedBy node: String, isAlone: Bool) -> String {
@@ -21,9 +22,36 @@ extension Wording {
         let everywhere = HostPort(host: place.host.contains(":") ? "::" : "0.0.0.0", port: place.port)
         return fact + ": start it with --advertise \(place.host), or with --peer \(everywhere) and that port open"
     }
+
+    package static func publicCertificate(of node: String, expiresAt: Date, isExpired: Bool) -> String {
+        let fact: String =
+            isExpired
+            ? "expired at \(time(expiresAt)), so browsers refuse its pages"
+            : "expires at \(time(expiresAt)), and browsers will then refuse its pages"
+        return "the public certificate of \(node) \(fact): renew the files of --http-certificate and --http-key, "
+            + "which the node reloads by itself"
+    }
+
+    package static func proxyWithoutClients(at address: String, of node: String) -> String {
+        "the trusted proxy \(address) does not tell \(node) the addresses of its clients, so all volunteers behind it "
+            + "count as one network: have it send X-Forwarded-For, in nginx with "
+            + "\"proxy_set_header X-Forwarded-For $remote_addr;\""
+    }
 }
 
 extension ClusterReport {
+    /// One line for each public certificate that ends soon or has ended, and for each proxy that names no clients. They
+    /// keep volunteers away, although the status stays `healthy`.
+    package var httpPortWarnings: [String] {
+        members.flatMap { member -> [String] in
+            let certificate: String? = member.certificateExpiresAt.map {
+                Wording.publicCertificate(of: member.name, expiresAt: $0, isExpired: member.certificateExpired == true)
+            }
+            let proxy: String? = member.proxyWithoutClients.map { Wording.proxyWithoutClients(at: $0, of: member.name) }
+            return [certificate, proxy].compactMap(\.self)
+        }
+    }
+
     /// One line for each `--join` and each `--advertise` that leads to the wrong place.
     var addressNotes: [String] {
         let joins: [String] = members.compactMap { member in

@@ -58,7 +58,8 @@ package struct ClusterReport: Sendable {
                 lines.append("\(member.name)'s clock is \(Wording.number(offset)) s off: it leads only if no other can")
             }
         }
-        lines += addressNotes + voterNotes + cluster.shards.flatMap(stalls)
+        lines += addressNotes + httpPortWarnings.map { "warning: \($0)" }
+        lines += voterNotes + cluster.shards.flatMap(stalls)
         lines += damage(includingReplaced: true)
         if let note = Wording.capacity(of: cluster.members) { lines.append(note) }
         if let end = cluster.formerAuthorityEndsAt { lines.append(Wording.formerAuthority(endsAt: end)) }

@@ -14,6 +14,8 @@ package struct DatasetAccess: Sendable {
         package let registry: @Sendable () -> Registry?
         package let scratchFolder: String
         package let hasOwnVolunteer: Bool
+        /// Set if the node's proxy makes all volunteers look like one network.
+        package var proxyWarning: String?
 
         var clocks: ClockHistory { registry()?.clocks ?? ClockHistory() }
 

@@ -77,7 +77,7 @@ package struct DatasetPace {
         guard progress.accounts(where: \.waitsForQuestion) > 0 else { return answer }
         let reasons = try await WaitingReasons(
             registry: access.run(RegistryReadCall()), totals: access.run(QueryCall.statistics()).totals,
-            asking: access.environment.performer)
+            asking: access)
         answer.waits += Platform.allCases.flatMap { waits(on: $0, reasons) }
         return answer
     }
@@ -93,7 +93,7 @@ package struct DatasetPace {
             wait.platform = platform.rawValue
             wait.service = service?.text
             wait.client = restriction.map { "\($0.client)" }
-            wait.text = reason == .network ? reasons.networkLimit : nil
+            wait.text = reason == .network ? reasons.networkLimit : restriction.flatMap(reasons.revertNotice)
             wait.until = restriction?.until.date
             wait.accounts = progress.accounts { $0.platform == platform && matches($0) }
             if wait.accounts > 0 { waits.append(wait) }

@@ -23,7 +23,7 @@ extension DatasetAccess {
         // a busy node each read waits for the writes before it.
         async let obstaclesRead: Obstacles? =
             isWaiting
-            ? Obstacles(reasons: WaitingReasons(registry: registry, totals: totals(), asking: environment.performer))
+            ? Obstacles(reasons: WaitingReasons(registry: registry, totals: totals(), asking: self))
             : nil
         async let figuresRead: [DatasetFigures?] =
             registry.stateVersion < StateVersion.jobs ? ids.map { _ in nil } : run(QueryCall.figures(of: ids))
@@ -78,7 +78,7 @@ private struct Obstacles {
                     sentences.append("\(WaitingReasons.accounts(count, on: platform)) for \(question): \(fault).")
                 } else if let service = registry.service(question.service(on: platform)) {
                     if !isAttended(record, progress, on: platform) { unattended.append(question) }
-                    let remedy: String = WaitingReasons.howToConfirm(in: service)
+                    let remedy: String = reasons.howToConfirm(in: service)
                     if !remedies.contains(remedy),
                         progress.accounts(where: { $0.platform == platform && $0.needsSecondClient }) > 0
                     {

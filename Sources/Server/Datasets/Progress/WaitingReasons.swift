@@ -8,15 +8,41 @@ package struct WaitingReasons: Sendable {
     package let totals: ShardStatistics
     /// They are counted only while a service is idle.
     private var networksAtLimit: Int = 0
+    /// The clients whose cool-down comes from a revert of their results.
+    private var reverted: Set<ClientID> = []
+    private let proxyWarning: String?
 
-    package init(registry: Registry, totals: ShardStatistics, asking node: any CallPerforming) async {
+    package init(registry: Registry, totals: ShardStatistics, asking access: DatasetAccess) async {
         self.registry = registry
         self.totals = totals
+        proxyWarning = access.environment.proxyWarning
         guard totals.leasesGranted > 0, totals.services.contains(where: \.counts.isIdle) else { return }
 
         // This only explains a wait, so a shard that cannot be read does not fail the request.
         let count = QueryCall<Int>.networksAtLimit(of: registry.settings.unreportedUsersPerSource)
+        let node: any CallPerforming = access.environment.performer
         networksAtLimit = (try? await node.run(count, for: .node, stale: StaleRead())) ?? 0
+        for coolDown in totals.services.flatMap({ totals.restrictions(on: [$0.service]) }) {
+            if await followsRevert(coolDown, asking: node) { reverted.insert(coolDown.client) }
+        }
+    }
+
+    /// Whether the client's results were reverted at most one cool-down before this one began.
+    private func followsRevert(_ restriction: Restriction, asking node: any CallPerforming) async -> Bool {
+        guard let seconds = restriction.service.flatMap({ registry.service($0) })?.settings.coolDownSeconds else {
+            return false
+        }
+        let listing = ListingCall(.reverts(of: restriction.client), PageRequest(limit: CommonLimits.pageItems))
+        let reverts: [RevertRecord] = (try? await node.run(listing, for: .node, stale: StaleRead()))?.items ?? []
+        let earliest: Timestamp = restriction.until.adding(seconds: -2 * seconds)
+        return reverts.contains { $0.order.undoneAt == nil && $0.order.startedAt >= earliest }
+    }
+
+    /// Explains a cool-down that comes from a revert; `nil` for any other restriction.
+    func revertNotice(for restriction: Restriction) -> String? {
+        guard restriction.service != nil, reverted.contains(restriction.client) else { return nil }
+        return "The results of the client \(restriction.client) were reverted, so it cannot get these accounts again "
+            + "before \(restriction.until.text). Other clients can take them now."
     }
 
     /// Says that a network has used up its budget, if one has.
@@ -32,7 +58,7 @@ package struct WaitingReasons: Sendable {
 
     /// The cool-down, the throttle and the budget that keep volunteers from these services.
     func limits(on names: [ServiceName]) -> [String] {
-        let restrictions = totals.restrictions(on: names).map(Self.sentence)
+        let restrictions = totals.restrictions(on: names).map(sentence)
         guard let networkLimit, names.contains(where: { counts(of: $0).isIdle }) else { return restrictions }
         return [networkLimit] + restrictions
     }
@@ -69,19 +95,21 @@ package struct WaitingReasons: Sendable {
             sentences.append(
                 "\(Self.accounts(trust.awaitingThird)) for a third volunteer, because two disagree (service \(name)).")
         }
-        if others < waiting { sentences.append(Self.howToConfirm(in: service)) }
+        if others < waiting { sentences.append(howToConfirm(in: service)) }
         return sentences
     }
 
     /// Says which client cannot get the work, until when, and how the operator can end that earlier.
-    private static func sentence(for restriction: Restriction) -> String {
+    private func sentence(for restriction: Restriction) -> String {
         let client: ClientID = restriction.client
         guard let service = restriction.service else {
             return "The volunteer \(client) is throttled, and gets no work until \(restriction.until.text). "
                 + "To end that now, run \"dmcheck client reinstate \(client)\". "
                 + "The limits are malfunction.deadShare and malfunction.windowFactor."
         }
-        return "Some accounts wait for another volunteer (service \(service)). The client \(client) did not report "
+        let waiting: String = "Some accounts wait for another volunteer (service \(service))."
+        if let notice = revertNotice(for: restriction) { return "\(waiting) \(notice)" }
+        return "\(waiting) The client \(client) did not report "
             + "them, so it cannot get them again before \(restriction.until.text). Other clients can take them now. "
             + "If it is your own client and you believe all its results, \"dmcheck client vouch \(client)\" ends its "
             + "cool-down (coolDownSeconds)."
@@ -136,8 +164,11 @@ package struct WaitingReasons: Sendable {
     }
 
     /// How the operator can get unconfirmed results confirmed or accepted.
-    static func howToConfirm(in service: Service) -> String {
+    func howToConfirm(in service: Service) -> String {
         guard service.settings.trust == .sampled else { return "Hand out the link of \"dmcheck invite create\"." }
+        if let proxyWarning, service.settings.distinctNetworks {
+            return "Volunteers in one network do not confirm each other, and \(proxyWarning)."
+        }
         let set: String = "dmcheck service set \(service.name)"
         let networks: String =
             " Volunteers in one network do not confirm each other, unless you run \"\(set) distinctNetworks=false\"."

@@ -3,6 +3,14 @@ import Values
 
 /// The origin of a call.
 package struct HTTPPeer: Sendable {
+    package enum Way: Sendable {
+        case direct
+        /// Through a trusted proxy, which has given the client's address.
+        case proxyNamingClient
+        /// From a trusted proxy's address, without that of a client.
+        case proxyWithoutClient
+    }
+
     /// The IP address. Behind a trusted proxy, the client address that the proxy reports.
     package let address: String
     /// The key for per-source limits.
@@ -11,6 +19,7 @@ package struct HTTPPeer: Sendable {
     package var isLoopback: Bool
     /// Whether a call with a wrong token came over the same connection before.
     package var hasSentWrongToken = false
+    package var way: Way = .direct
 
     package init(address: String) {
         let parsed = InternetAddress(address)

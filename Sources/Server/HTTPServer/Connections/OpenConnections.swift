@@ -65,16 +65,19 @@ package final class OpenConnections: Sendable {
     func add(_ channel: any Channel) throws {
         let address = channel.remoteAddress?.ipAddress.flatMap { InternetAddress($0) }
         let isProxy = address.map(proxies.contains) ?? false
-        enter(channel, from: address, isProxy: isProxy)
+        enter(channel, from: address, isProxy: isProxy, by: isProxy ? .proxyWithoutClient : .direct)
         channel.closeFuture.whenComplete { _ in self.remove(ObjectIdentifier(channel)) }
         guard isProxy else { return }
         try channel.pipeline.syncOperations.addHandler(
-            ProxyHeaderReader { self.enter(channel, from: $0, isProxy: self.proxies.contains($0)) })
+            ProxyHeaderReader {
+                self.enter(channel, from: $0, isProxy: self.proxies.contains($0), by: .proxyNamingClient)
+            })
     }
 
-    private func enter(_ channel: any Channel, from address: InternetAddress?, isProxy: Bool) {
+    private func enter(_ channel: any Channel, from address: InternetAddress?, isProxy: Bool, by way: HTTPPeer.Way) {
         let id = ObjectIdentifier(channel)
         var peer = HTTPPeer(address: address?.description ?? "")
+        peer.way = way
         if protectsPages || isProxy { peer.isLoopback = false }
         let source = isProxy ? nil : peer.source
         let (loser, becameFull) = state.withLock { state -> ((any Channel)?, Bool) in
@@ -144,6 +147,7 @@ package final class OpenConnections: Sendable {
         var peer = HTTPPeer(address: client.description)
         peer.hasSentWrongToken = connection.peer.hasSentWrongToken
         peer.isLoopback = false
+        peer.way = request.forwardedFor.isEmpty ? connection.peer.way : .proxyNamingClient
         return peer
     }
 }

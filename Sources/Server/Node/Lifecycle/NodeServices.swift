@@ -103,6 +103,7 @@ struct NodeServices: ServiceLifecycle.Service {
         environment.timeOfDate = { network.clocks.time(of: $0, seenAt: now()) }
         environment.registry = { network.registry }
         environment.figures = NodeFigures.source(of: folder, node: found.identity.node, showing: publicCertificate)
+        environment.publicCertificateEnd = { publicCertificate?.expiry }
         environment.addressFindings = { network.findings.withLock { $0 } }
         environment.leaders = { host.leaders.withLock { $0 } }
         environment.forward = { await network.forward($0, for: $1, to: $2, $3) }
@@ -154,6 +155,7 @@ struct NodeServices: ServiceLifecycle.Service {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await checkpointer.run() }
             group.addTask { await diskMeter.run() }
+            group.addTask { await environment.watchHTTPPort { host.post(.httpPortChecked($0)) } }
             group.addTask { await environment.grantMeter.run(in: environment) }
             group.addTask { await network.calls.watch(clock) }
             group.addTask {

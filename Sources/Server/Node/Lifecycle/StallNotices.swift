@@ -36,7 +36,7 @@ struct StallNotices: ServiceLifecycle.Service {
         else { return [] }
         let stalled: [ServiceTrust] = totals.trust.services.filter { $0.awaitingSecond + $0.awaitingThird > 0 }
         guard !stalled.isEmpty else { return [] }
-        let reasons = await WaitingReasons(registry: registry, totals: totals, asking: environment.performer)
+        let reasons = await WaitingReasons(registry: registry, totals: totals, asking: environment.datasets(for: .node))
         return stalled.flatMap { reasons.sentences(for: $0.service) }
     }
 }

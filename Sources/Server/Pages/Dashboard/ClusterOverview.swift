@@ -31,11 +31,19 @@ struct ClusterOverview {
         report.status == .healthy ? [] : [status, #"<a href="/dashboard/cluster">See the cluster</a>"#]
     }
 
+    /// What keeps volunteers away from a cluster that may well be healthy.
+    var warnings: [HTML] {
+        let lines: [HTML] = report.httpPortWarnings.map { "<p><strong>Warning:</strong> \($0).</p>" }
+        return lines.isEmpty ? [] : ["<section id=\"warnings\" class=\"card\" role=\"alert\">\(lines)</section>"]
+    }
+
     private var status: HTML { .pill(report.status.rawValue, report.status.colour) }
 
     private var labels: [HTML] {
         guard report.status == .healthy else { return [status] }
+        let warnings: Int = report.httpPortWarnings.count
         return [status, cluster.balanced ? .pill("balanced", "good") : .pill("not balanced", "busy")]
+            + (warnings > 0 ? [.pill(Wording.count(warnings, "warning"), "bad")] : [])
     }
 
     private var sections: [HTML] {

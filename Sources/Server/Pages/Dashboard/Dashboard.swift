@@ -149,6 +149,7 @@ package enum Dashboard {
     private static func overview(_ visit: Visit, _ setup: ConsoleSetup) async throws -> DashboardPage {
         async let datasets = DatasetPages(visit: visit, setup: setup).summary()
         let cluster: ClusterOverview = ClusterOverview(try await visit.ask(.cluster()))
-        return try await DashboardPage(title: "Datasets", labels: cluster.troubles, sections: [datasets])
+        return try await DashboardPage(
+            title: "Datasets", labels: cluster.troubles, sections: cluster.warnings + [datasets])
     }
 }

@@ -170,10 +170,11 @@ struct ProgressSections {
             wait.until.map { String(Timestamp($0).text.prefix(19)).replacing("T", with: " ") + " UTC" } ?? ""
         switch DatasetWaits.Reason(rawValue: wait.reason) {
         case .coolDown:
+            let givenBack: String =
+                "A volunteer has given accounts back. During a cool-down, it cannot take them again until \(end). "
+                + "To go on now, start another volunteer, or vouch for this one if it is still running and you trust it."
             return Self.advice(
-                id,
-                "\(who). A volunteer has given accounts back. During a cool-down, it cannot take them again until \(end). "
-                    + "To go on now, start another volunteer, or vouch for this one if it is still running and you trust it.",
+                id, "\(who). \(wait.text ?? givenBack)",
                 "<a href=\"/dashboard/clients/\(client)\">Show the volunteer</a>")
         case .throttled:
             return Self.advice(

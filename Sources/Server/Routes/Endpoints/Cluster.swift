@@ -131,6 +131,9 @@ extension Cluster.Member {
         blocked = member.isBlocked ? true : nil
         leftOut = member.isLeftOut ? true : nil
         downSince = member.downSince?.date
+        certificateExpiresAt = member.httpPort?.certificateExpiresAt?.date
+        certificateExpired = member.httpPort?.isCertificateExpired == true ? true : nil
+        proxyWithoutClients = member.httpPort?.proxyWithoutClients
         guard !member.findings.isEmpty else { return }
         damage = member.findings.map { finding in
             .with {

@@ -50,7 +50,7 @@ extension Endpoints {
     /// `nil` while this node has no registry.
     func waitingReasons(by totals: ShardStatistics) async -> WaitingReasons? {
         guard let registry = environment.registry() else { return nil }
-        return await WaitingReasons(registry: registry, totals: totals, asking: environment.performer)
+        return await WaitingReasons(registry: registry, totals: totals, asking: environment.datasets(for: .node))
     }
 
     /// The cluster's totals and recent rates.

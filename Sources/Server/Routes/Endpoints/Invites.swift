@@ -30,12 +30,15 @@ extension Endpoints {
                 uses: operation.uses, expiresInSeconds: operation.expiresInSeconds, vouches: operation.vouch == true))
         let invite: String = issued.secret
         let members = environment.registry()?.members.filter { $0.state == .active } ?? []
+        let warnings: [String] = [environment.certificateWarning, environment.proxyWarning].compactMap(\.self)
         return .with {
             $0.id = InviteID(digest: SHA256.hash(Array(invite.utf8))).description
             $0.invite = invite
             $0.link = environment.address.link(
                 invite: invite, fingerprint: environment.authorityFingerprint(), members: members.map(\.http))
             ($0.localOnly, $0.browsersWarn) = (environment.address.isLocal, environment.address.makesBrowsersWarn)
+            $0.certificateExpired = environment.httpPortWarnings.isCertificateExpired ? true : nil
+            $0.warnings = warnings.isEmpty ? nil : warnings
             $0.expiresAt = issued.expiresAt.text
         }
     }

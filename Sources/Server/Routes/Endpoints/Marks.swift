@@ -25,7 +25,7 @@ extension Endpoints {
                 || registry.service(services.all[0])?.settings.trust == .sampled
         else { return answer }
         let reasons = try await WaitingReasons(
-            registry: registry, totals: call.run(QueryCall.statistics()).totals, asking: environment.performer)
+            registry: registry, totals: call.run(QueryCall.statistics()).totals, asking: access(call))
         let sentences: [String] = services.all.flatMap(reasons.sentences)
         if !sentences.isEmpty { answer.waitingFor = sentences }
         return answer

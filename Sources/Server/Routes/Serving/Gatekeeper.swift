@@ -200,6 +200,11 @@ final class Gatekeeper: Sendable {
 
     /// Updates the authentication cache and the connection's state from the response status.
     func remember(_ exchange: Exchange, _ answer: Answer, on channel: any Channel) {
+        if exchange.peer.way != .direct {
+            let isRegistration: Bool = exchange.position.map { table.routes[$0].access } == .registration
+            environment.proxyWatch.note(
+                answer, to: exchange.peer, isRegistration: isRegistration, at: environment.monotonicMilliseconds())
+        }
         if answer.status == 401 {
             confirmed.remove(exchange.caller)
             return connections.set(ObjectIdentifier(channel), hasSentWrongToken: true)

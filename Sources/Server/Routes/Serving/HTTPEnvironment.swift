@@ -1,5 +1,6 @@
 import Coordinator
 import Datasets
+import Foundation
 import HashRing
 import Logging
 import Pages
@@ -42,6 +43,8 @@ package struct HTTPEnvironment: Sendable {
     /// This node's local statistics; `nil` if the server runs without a node.
     package var figures: @Sendable () -> NodeFigures? = { nil }
     package var addressFindings: @Sendable () -> AddressFindings = { AddressFindings() }
+    /// When the certificate of `--http-certificate` expires, if the node has one.
+    package var publicCertificateEnd: @Sendable () -> Date? = { nil }
     /// The table that the coordinator published last.
     package var leaders: @Sendable () -> LeaderTable = { LeaderTable() }
     /// Forwards a call to the node that leads a shard.
@@ -56,6 +59,7 @@ package struct HTTPEnvironment: Sendable {
     package var pauseDetector = PauseDetector()
     /// The long polls on this node, including forwarded ones.
     let longPolls = LongPolls()
+    let proxyWatch: ProxyWatch = ProxyWatch()
     package let grantMeter: GrantMeter = GrantMeter()
     package let address: PublicAddress = PublicAddress()
     /// Where snapshots for backups are taken; `nil` where nothing is stored.
@@ -82,9 +86,10 @@ package struct HTTPEnvironment: Sendable {
     }
 
     package func datasets(for caller: Caller, stale: StaleRead? = nil) -> DatasetAccess {
-        let node = DatasetAccess.Environment(
+        var node = DatasetAccess.Environment(
             performer: performer, now: now, registry: registry, scratchFolder: scratchFolder,
             hasOwnVolunteer: hasOwnVolunteer)
+        node.proxyWarning = proxyWarning
         return DatasetAccess(node, caller: caller, stale: stale)
     }
 }

@@ -1,0 +1,22 @@
+import Coding
+import Values
+
+/// What is wrong with the way in which browsers and volunteers reach a node. It is only reported, and decides nothing.
+package struct HTTPPortWarnings: Hashable, Sendable, NumberedRecord {
+    /// The end of the node's public certificate, if that is near or past.
+    package var certificateExpiresAt: Timestamp?
+    /// By the node's own clock.
+    package var isCertificateExpired: Bool = false
+    /// The address of a trusted proxy that does not name its clients.
+    package var proxyWithoutClients: String?
+
+    package init() {}
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var warnings = Self()
+        warnings.certificateExpiresAt = try coder.field(1, \.certificateExpiresAt)
+        warnings.isCertificateExpired = try coder.field(2, \.isCertificateExpired)
+        warnings.proxyWithoutClients = try coder.field(3, \.proxyWithoutClients)
+        return warnings
+    }
+}
