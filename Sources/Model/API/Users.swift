@@ -8,7 +8,8 @@ package struct ListUsers: APIOperation {
     @QueryItem(note: "dm on each platform if not given") package var service: ServiceName? = nil
     @QueryItem package var state: TaskState? = nil
     @QueryItem package var priority: Lane? = nil
-    @QueryItem(.valid(.namePrefix)) package var prefix: String? = nil
+    @QueryItem(.valid(.namePrefix), note: "id: lists the accounts without a name, which are otherwise left out")
+    package var prefix: String? = nil
     @QueryItem(note: "true: only users for whom a client reported another account id, or whose id others have too")
     package var possiblyRenamed =
         false

@@ -59,7 +59,7 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
 ///
 /// A user stays in its shard when it gives up its name. It then takes a variant, `id:ID~N`, that belongs to that shard.
 extension ScreenName {
-    private static let idPrefix: String = "id:"
+    package static let idPrefix: String = "id:"
     private static let longestVariant: Int = 7
     package static let idFormat: TextFormat = TextFormat(
         meaning: "id:ID for an account without a name", pattern: "id:[A-Za-z0-9._:%~-]+")

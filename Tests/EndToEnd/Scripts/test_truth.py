@@ -81,6 +81,18 @@ class Truth(unittest.TestCase):
             os.utime(marker, (0, marker.stat().st_mtime - 3 * 86400))
         self.assertRegex(self.run_check().stderr, "going on: .* began 3 d.* ago; --fresh")
 
+    def test_a_crawl_says_how_far_it_has_come_and_when_it_starts_again(self):
+        def interrupted_crawl():
+            with open("/dev/full", "w") as full:
+                return self.run_check("seeds.csv", "--ask", "dm,followings", "--depth", "1", "--graph", "crawl.graphml", stdout=full).stderr
+
+        seeds = [account["handle"] for account in self.truth() if account["isShown"]]
+        (self.folder / "seeds.csv").write_text(f"handle\n{seeds[0]}\n")
+        self.assertNotIn("again", interrupted_crawl().splitlines()[0])
+        self.assertRegex(interrupted_crawl(), r"going on: 1 account is answered and \d+ lists? (is|are) read already")
+        (self.folder / "seeds.csv").write_text(f"handle\n{seeds[0]}\n{seeds[1]}\n")
+        self.assertIn("starting again: the file or the options have changed", interrupted_crawl())
+
     def test_an_ignored_sender_is_named(self):
         self.assertIn("write --from me.example,you.example", self.run_check("--from", "you.example").stderr)
 

@@ -124,7 +124,9 @@ struct ClientCommand: AsyncParsableCommand {
     struct Reset: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "reset",
-            abstract: "End a client's leases and let its id register with a new secret and screen name.")
+            abstract:
+                "End a client's leases, take its name off the public page, and let its id register with a new secret and screen name."
+        )
 
         @Argument(help: "The client's id.")
         var id: String

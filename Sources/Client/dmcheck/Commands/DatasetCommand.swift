@@ -219,6 +219,7 @@ struct DatasetCommand: AsyncParsableCommand {
                     "dmcheck: the dataset does not ask for lists, so edges are missing; run \"dmcheck dataset set "
                         + "\(name) --ask followings\"")
             }
+            asOf?.explainAsOf(missing: counts?.follows == 0 ? "follows" : nil)
             if let advice = dataset.skippedListsAdvice { Terminal.printError("dmcheck: \(advice)") }
             await MadeUpRows(cluster: cluster, dataset: dataset).report(counts, as: "row")
         }

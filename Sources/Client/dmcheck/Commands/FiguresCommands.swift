@@ -117,10 +117,7 @@ struct ExportCommand: AsyncParsableCommand {
 
     func run() async throws {
         let chosen: ExportFormat = format ?? (cluster.json ? .ndjson : what?.usualFormat ?? .ndjson)
-        try await cluster.connected { client in
-            try await client.save(
-                .export(what, service: service, format: chosen, asOf: asOf?.text), with: Terminal.export)
-        }
+        try await write(.export(what, service: service, format: chosen, asOf: asOf?.text), as: chosen)
     }
 }
 

@@ -95,15 +95,18 @@ struct UsersCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
+            let wording = try await RecheckWording(
+                names: names, ask: questions.ask, service: lane.service, cluster: cluster)
             let call = Call.recheck(
                 names.isEmpty ? nil : names, olderThanSeconds: olderThan?.seconds, service: lane.service,
                 ask: questions.ask, priority: lane.priority)
             try await cluster.show(call, total: "requeued", of: \.job) { outcome in
                 let unsuitable = (outcome.unsuitable ?? []).map { ("unsuitable", "\($0) (another platform)") }
                 return TextTable.facts(
-                    [("queued again", "\(outcome.requeued)"), ("waiting already", "\(outcome.running)")]
+                    [wording.fact(queued: outcome.requeued), ("waiting already", "\(outcome.running)")]
                         + outcome.unknown.map { ("unknown", $0) } + unsuitable)
             }
+            for note in wording.notes { Terminal.printError("dmcheck: \(note)") }
         }
     }
 
@@ -115,7 +118,7 @@ struct UsersCommand: AsyncParsableCommand {
             completion: .list(["unmarked", "pending", "bucketed", "leased", "done", "failed"]))
         var state: String?
 
-        @Option(help: "Only names with this prefix.", transform: TypedName.prefix)
+        @Option(help: "Only names with this prefix; id: for the accounts without a name.", transform: TypedName.prefix)
         var prefix: String?
 
         @Flag(help: "Only users for which a client has reported a different account id.")
@@ -126,16 +129,40 @@ struct UsersCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            let call = Call.users(
-                service: lane.service, state: state, priority: lane.priority, prefix: prefix,
-                possiblyRenamed: possiblyRenamed)
             let table = TextTable("NAME", "ACCOUNT", "STATE", "PRIORITY", "ATTEMPT", "REASON")
-            try await cluster.list(call, limit: rows.limit, table) { user in
+            var output = ListingOutput<UserRow>(json: cluster.json, table: table) { user in
                 [
                     user.screenName, user.accountID ?? "-", user.state, user.priority ?? "-",
                     user.attempt.map(String.init) ?? "-", user.reason ?? "-",
                 ]
             }
+            var room: Int = rows.limit ?? .max
+            let leftOut: Int = try await cluster.connected { client in
+                func write(_ call: Call<Page<UserRow>>) async throws {
+                    guard room > 0 else { return }
+                    for try await user in client.items(of: call.verbatimItems()) {
+                        try output.add(user)
+                        room -= 1
+                        if room == 0 { break }
+                    }
+                }
+
+                try await write(listing(prefix: prefix))
+                guard prefix == nil, room > 0 else { return 0 }
+                // Programs that read the JSON expect names.
+                let nameless: Call<Page<UserRow>> = listing(prefix: NamelessUsers.prefix)
+                if cluster.json { return try await NamelessUsers.count(in: nameless, client) }
+                try await NamelessUsers.ifListable { try await write(nameless) }
+                return 0
+            }
+            output.end()
+            NamelessUsers.report(leftOut: leftOut, cluster)
+        }
+
+        private func listing(prefix: String?) -> Call<Page<UserRow>> {
+            .users(
+                service: lane.service, state: state, priority: lane.priority, prefix: prefix,
+                possiblyRenamed: possiblyRenamed)
         }
     }
 
@@ -242,16 +269,26 @@ struct UsersShowCommand: AsyncParsableCommand {
     @Flag(help: "Everything that happened to the user, in order.")
     var events = false
 
+    @Flag(help: "Everything that users delete would erase, also for an account that is only in others' lists.")
+    var all: Bool = false
+
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
         guard !events || asOf == nil else {
             throw ValidationError("--events shows the whole history; leave --as-of out.")
         }
+        guard !all || !events && asOf == nil else {
+            throw ValidationError("--all shows the whole history with its events; leave --as-of and --events out.")
+        }
     }
 
     func run() async throws {
-        if events {
+        if all {
+            try await cluster.connected {
+                try await PersonalDataOutput(name: name, client: $0).write(asJSON: cluster.json)
+            }
+        } else if events {
             try await cluster.list(.userEvents(name), TextTable("TIME", "EVENT", "DETAILS"), Event.cells)
         } else {
             let answer = try await cluster.connected { client in
@@ -263,6 +300,7 @@ struct UsersShowCommand: AsyncParsableCommand {
             Terminal.output(
                 cluster.json ? try answer.user.json.line : text(answer.user.value, in: answer.place, answer.lists))
             if !cluster.json { await explainWaiting(of: answer.user.value) }
+            asOf?.explainAsOf(missing: nil)
             guard let missing = answer.user.value.missingShards else { return }
             Terminal.printError(
                 "dmcheck: warning: no answer from \(Wording.shards(missing)); relations that are kept there are missing"
@@ -302,13 +340,7 @@ struct UsersShowCommand: AsyncParsableCommand {
         if let place { facts.append(("shard", place)) }
         if let name = user.currentName { facts.append(("current name", name)) }
         if let depth = user.depth, depth > 0 { facts.append(("discovered", "at depth \(depth)")) }
-        for mismatch in user.accountMismatches ?? [] {
-            facts.append(
-                (
-                    "account mismatch",
-                    "client \(mismatch.client) found \(mismatch.accountID) under this name, \(Wording.time(mismatch.at))"
-                ))
-        }
+        facts += (user.accountMismatches ?? []).map(\.fact)
         if user.accountMismatches?.isEmpty == false {
             facts.append(
                 (
@@ -316,19 +348,7 @@ struct UsersShowCommand: AsyncParsableCommand {
                     "if that is right: put the name and that id into a file, and run \(cluster.advice("users add FILE --replace-ids"))"
                 ))
         }
-        for task in user.tasks {
-            let details = [task.priority, task.attempt.map { "attempt \($0)" }, task.reason].compactMap(\.self)
-            facts.append(("task", ([task.service, task.state] + details).joined(separator: ", ")))
-        }
-        for verdict in user.verdicts {
-            let until = verdict.validTo.map(Wording.time) ?? "now"
-            facts.append(
-                (
-                    verdict.conditional ? "conditional" : "verdict",
-                    "\(verdict.service): \(verdict.verdict)\(verdict.detailsText(flags: verdict.flags)), \(Wording.time(verdict.validFrom)) to \(until), "
-                        + "by \(verdict.clients.joined(separator: " "))"
-                ))
-        }
+        facts += user.tasks.map(\.fact) + user.verdicts.map(\.fact)
         var lines = [TextTable.facts(facts.map { (name: $0.0, value: $0.1) })]
         if let relations = user.relations, !relations.isEmpty {
             var table = Relation.table
@@ -370,12 +390,13 @@ struct RelationsCommand: AsyncParsableCommand {
         let call = Call.relations(of: name, service: service, direction: direction?.rawValue, asOf: asOf?.text)
         let lists = cluster.json ? [:] : try await cluster.connected { try await $0.listDirections() }
         try await cluster.list(call, limit: rows.limit, Relation.table) { $0.cells(lists) }
+        asOf?.explainAsOf(missing: nil)
     }
 }
 
 extension ClusterClient {
     /// Which list each service reads, if its setting or its name says so.
-    fileprivate func listDirections() async throws -> [String: ListDirection] {
+    func listDirections() async throws -> [String: ListDirection] {
         var lists: [String: ListDirection] = [:]
         for try await service in items(of: Call<Page<Service>>.services) {
             lists[service.name] =
@@ -391,12 +412,13 @@ extension Relation {
 
     fileprivate func cells(_ lists: [String: ListDirection]) -> [String] {
         [
-            verb(lists[service]), screenName, service, Wording.time(validFrom), validTo.map(Wording.time) ?? "now",
+            Self.verb(direction, in: lists[service]), screenName, service, Wording.time(validFrom),
+            validTo.map(Wording.time) ?? "now",
             client,
         ]
     }
 
-    private func verb(_ list: ListDirection?) -> String {
+    static func verb(_ direction: String, in list: ListDirection?) -> String {
         let isOwnList = direction == "out"
         guard let list else { return isOwnList ? "lists" : "listed by" }
         return isOwnList == (list == .followings) ? "follows" : "followed by"

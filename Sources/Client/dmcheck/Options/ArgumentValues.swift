@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
 
 /// `NAME=VALUE` on the command line. Dots in the name address nested objects.
@@ -78,6 +79,8 @@ extension LengthOfTime {
 package struct PointInTime: ExpressibleByArgument, Hashable, Sendable {
     /// The time in RFC 3339.
     package let text: String
+    /// The argument, if it is a day. It means that day's first moment.
+    private var day: String?
 
     package init?(argument: String) { self.init(argument, now: Date()) }
 
@@ -87,13 +90,28 @@ package struct PointInTime: ExpressibleByArgument, Hashable, Sendable {
         } else if argument.last?.isLetter == true, let age = LengthOfTime(argument: argument) {
             text = JSONCoding.text(max(now - Double(age.seconds), Date(timeIntervalSince1970: 0)))
         } else {
-            text = argument.count == "2026-01-31".count ? argument + "T00:00:00Z" : argument
+            let isDay: Bool = argument.count == "2026-01-31".count
+            text = isDay ? argument + "T00:00:00Z" : argument
+            day = isDay ? argument : nil
             guard JSONCoding.moment(text) != nil else { return nil }
         }
     }
 
     static func help(_ abstract: String) -> ArgumentHelp {
-        ArgumentHelp("\(abstract): RFC 3339, a day (2026-01-31), an age (2h) or now.", valueName: "time")
+        ArgumentHelp(
+            "\(abstract): RFC 3339, a day (2026-01-31, meaning its first moment in UTC), an age (2h) or now.",
+            valueName: "time")
+    }
+
+    /// Says what a day in `--as-of` means, and warns if the answer for this time is empty.
+    ///
+    /// - Parameter missing: the plural noun for what was asked for, if none was found.
+    func explainAsOf(missing: String?) {
+        var parts: [String] = missing.map { ["warning: no \($0) were known at \(text)"] } ?? []
+        if let day {
+            parts.append("--as-of \(day) means that day's first moment in UTC; for its end, give \(day)T23:59:59.999Z")
+        }
+        for part in parts { Terminal.printError("dmcheck: \(part)") }
     }
 }
 

@@ -345,6 +345,20 @@ extension QueryCall {
         }
     }
 
+    package static func personalData(_ query: PersonalDataQuery, of owner: Owner) -> Self
+    where Answer == PersonalDataResult {
+        Self(.personalData(query), of: owner) { if case .personalData(let result) = $0 { result } else { nil } }
+    }
+
+    /// The results are in the order of the shards.
+    package static func personalDataOfAll(_ query: PersonalDataQuery) -> Self where Answer == [PersonalDataResult] {
+        Self(ofAll: .personalData(query)) {
+            if case .personalData(let result) = $0 { result } else { nil }
+        } sum: { (results: [PersonalDataResult], _) in
+            results
+        }
+    }
+
     package static func past(_ query: PastQuery, of shard: ShardID) -> Self where Answer == PastResult {
         Self(.past(query), of: .shard(shard)) { if case .past(let result) = $0 { result } else { nil } }
     }

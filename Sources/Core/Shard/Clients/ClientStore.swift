@@ -127,6 +127,7 @@ final class ClientStore {
         record.reliability = try reputations.reliability(of: client.id)
         record.isVouched = try record.reliability != nil && reputations.isVouched(client.id)
         if context.version.includes(.roots) { record.displayName = try clients.displayName(of: client.id) }
+        record.isReset = client.status == .reset && context.version.includes(number: StateVersion.personalData)
         record.isAgreementSecret = context.configuration.services.contains(where: isMeasuring)
         return record
     }

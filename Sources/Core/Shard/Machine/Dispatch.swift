@@ -188,6 +188,7 @@ extension ShardMachine {
         case .batchNames: return .batchNames(try parts.batches.names())
         case .standings(let parcels): return .standings(try parcels.map(parts.discovered.standings))
         case .past(let query): return .past(try parts.pastReader.answer(query))
+        case .personalData(let query): return .personalData(try PersonalDataReader(stores: parts.stores).answer(query))
         case .users(let filter, let page): return try parts.userReader.list(filter, page)
         case .user(let name, let asOf): return try parts.userReader.show(name, asOf: asOf)
         case .events(let name, let page): return try parts.traceReader.trace(name, page)

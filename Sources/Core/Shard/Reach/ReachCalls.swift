@@ -87,10 +87,7 @@ struct ReachCalls: UsesDatasets, UsesGraph {
         // Before state version 10, only the id counts.
         let names: [NameKey] =
             context.version.includes(.contacts) ? ([deletion.account] + deletion.names).map(\.key) : []
-        func isDeleted(_ actor: String) -> Bool {
-            if let id = AccountID(actor) { return graph.key(id) == key }
-            return ScreenName(actor).map { $0.platform == .bluesky && names.contains(graph.key($0)) } == true
-        }
+        func isDeleted(_ actor: String) -> Bool { means(actor, id: key, names: names) }
         if context.version.includes(.contacts) { try eraseFromTitles(isDeleted) }
         for name in try catalog.contacts.erase(about: key) { try catalog.noteChangeOfNotes(in: name) }
         try reviseAllTerms { terms in
@@ -100,23 +97,54 @@ struct ReachCalls: UsesDatasets, UsesGraph {
         }
     }
 
-    /// Takes a deleted account out of the titles that dmcheck has made from its name. Other titles are the operator's.
+    /// What ``accountDeleted(_:)`` would erase from the datasets' titles, senders and groups.
+    func roles(of labels: AccountLabels) throws -> [DatasetRole] {
+        guard isCatalog, let account = labels.account else { return [] }
+        let names: [NameKey] = labels.all.map(graph.key)
+        func isMeant(_ actor: String) -> Bool { means(actor, id: graph.key(account), names: names) }
+        return try catalog.publishedRecords().flatMap { record -> [DatasetRole] in
+            let senders: [Sender] = record.terms?.senders?.all.filter { $0.id == account } ?? []
+            let groups: [AccountGroup.Kind] = record.terms?.group?.kinds.filter { $0.owner.map(isMeant) == true } ?? []
+            var titles: [String] = title(of: record, without: isMeant) == nil ? [] : [record.title]
+            titles +=
+                record.terms?.group?.filedTitles.filter { Self.owner(inTitle: $0).map { isMeant($0.actor) } == true }
+                ?? []
+            return senders.map { DatasetRole(dataset: record.name, kind: .sender, text: $0.label) }
+                + groups.map {
+                    DatasetRole(dataset: record.name, kind: .groupOwner, text: BlueskyPlatform.address(of: $0))
+                }
+                + titles.map { DatasetRole(dataset: record.name, kind: .title, text: $0) }
+        }
+    }
+
+    /// Whether an id or a handle is that of the account with these keys.
+    private func means(_ actor: String, id key: NameKey, names: [NameKey]) -> Bool {
+        if let id = AccountID(actor) { return graph.key(id) == key }
+        return ScreenName(actor).map { $0.platform == .bluesky && names.contains(graph.key($0)) } == true
+    }
+
     private func eraseFromTitles(_ isDeleted: (String) -> Bool) throws {
         for var record in try catalog.publishedRecords() {
-            guard let (start, actor, rest) = Self.owner(inTitle: record.title) else { continue }
-            let name: ScreenName? = AccountID(actor).map { ScreenName(id: $0) } ?? ScreenName(actor)
-            // Beside the number of further groups, a long name is cut off.
-            guard name?.platform == .bluesky || record.hasSeveralGroups else { continue }
-            // The title has the name of the day on which the dataset was added.
-            let wasOwner: Bool = record.terms?.group?.kinds.first?.owner.map(isDeleted) == true
-            let wasSender: Bool =
-                record.terms?.senders?.all.contains {
-                    name != nil && [$0.written, $0.name].contains(name) && isDeleted($0.id?.text ?? "")
-                } == true
-            guard wasOwner || wasSender || isDeleted(actor) else { continue }
-            record.title = start + "a deleted account" + rest
+            guard let title = title(of: record, without: isDeleted) else { continue }
+            record.title = title
             try catalog.save(record)
         }
+    }
+
+    /// The title without a deleted account, if dmcheck has made it from that account's name. Other titles are the
+    /// operator's.
+    private func title(of record: DatasetRecord, without isDeleted: (String) -> Bool) -> String? {
+        guard let (start, actor, rest) = Self.owner(inTitle: record.title) else { return nil }
+        let name: ScreenName? = AccountID(actor).map { ScreenName(id: $0) } ?? ScreenName(actor)
+        // Beside the number of further groups, a long name is cut off.
+        guard name?.platform == .bluesky || record.hasSeveralGroups else { return nil }
+        // The title has the name of the day on which the dataset was added.
+        let wasOwner: Bool = record.terms?.group?.kinds.first?.owner.map(isDeleted) == true
+        let wasSender: Bool =
+            record.terms?.senders?.all.contains {
+                name != nil && [$0.written, $0.name].contains(name) && isDeleted($0.id?.text ?? "")
+            } == true
+        return wasOwner || wasSender || isDeleted(actor) ? start + "a deleted account" + rest : nil
     }
 
     /// Splits a title such as `likes of NAME/KEY and 2 more groups` around the name. The key is left out.

@@ -107,6 +107,11 @@ final class KnownAnswers {
         try sql.run("UPDATE known SET last = ? WHERE uid = ?", task, uid)
     }
 
+    /// The tasks under which an answer was shown.
+    func tasks(of uid: Int64) throws -> [TaskKey] {
+        try sql.all("SELECT task FROM known_shown WHERE uid = ? ORDER BY task", uid) { try queues.key(in: $0, at: 0) }
+    }
+
     /// Deletes an answer. Returns the tasks under which it was shown.
     func delete(_ uid: Int64, in service: ServiceName) throws -> [TaskKey] {
         try sql.run("INSERT OR REPLACE INTO known(uid) VALUES(?)", uid)

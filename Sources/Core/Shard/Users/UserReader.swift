@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Shows, lists and exports users.
-struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph {
+struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph, UsesIdentities {
     let stores: Stores
 
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
@@ -60,6 +60,13 @@ struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph {
         return UserReference(screenName: name, accountID: user.account)
     }
 
+    /// A user that ``listed(_:)`` leaves out, under its key `id:ID`, unless an alias stands for the same account.
+    private func listedByID(_ user: UserRow) throws -> UserReference? {
+        guard let key = user.name, try listed(user) == nil else { return nil }
+        let aliases: [ScreenName] = try identities.aliases(of: user).map(\.state.key)
+        return aliases.contains { !$0.isID || $0 < key } ? nil : user.reference
+    }
+
     /// The list item of a user for one service.
     private func item(_ user: UserRow, _ reference: UserReference, service: ServiceName) throws -> UserListItem {
         guard let key = try tasks.latest(of: user, service: service) else {
@@ -71,13 +78,16 @@ struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph {
             failure: status.outcome.failure)
     }
 
-    /// Users by filter: in order of arrival, or by name where a prefix is given.
+    /// Users by filter: in order of arrival, or by name where a prefix is given. Accounts without a name are listed
+    /// only for the prefix `id:`, because the programs of earlier releases expect names.
     func list(_ filter: UserFilter, _ page: Page) throws -> QueryResult {
         let (rows, next) = try scan(page, prefix: filter.prefix)
+        let wantsNameless: Bool = filter.prefix == ScreenName.idPrefix
         var items: [UserListItem] = []
         for (position, user) in rows.enumerated() {
             guard !filter.possiblyRenamed || !user.marks.isDisjoint(with: [.mismatch, .aliases]),
-                filter.prefix == nil || user.name?.isID == false, let reference = try listed(user)
+                filter.prefix == nil || user.name?.isID == wantsNameless,
+                let reference = try wantsNameless ? listedByID(user) : listed(user)
             else { continue }
             // As in the counts, a user of another platform is not listed as unmarked, because the service could never
             // mark it.

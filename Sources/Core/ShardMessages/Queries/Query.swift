@@ -47,6 +47,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     case job(JobID)
     case account(AccountQuery)
     case past(PastQuery)
+    case personalData(PersonalDataQuery)
     /// The names in the lists that discovery works on in this shard.
     case batchNames
     /// What each of these found names means for this shard.
@@ -69,6 +70,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case user = 24, events = 25, counts = 26, export = 27, mayRenew = 28, mayReport = 29, outbox = 40
         case statistics = 41, digest = 42, relations = 60, audit = 80, dataset = 90, job = 100, account = 110
         case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142, mayGrant = 143
+        case personalData = 160
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -122,6 +124,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .batchNames: writer.message(Tag.batchNames)
         case .standings(let parcels): writer.value(Tag.standings, parcels.encoded())
         case .past(let query): writer.value(Tag.past, query)
+        case .personalData(let query): writer.value(Tag.personalData, query)
         case .audit(let query): writer.value(Tag.audit, query)
         case .outbox(let target, let after, let limit): writer.message(Tag.outbox, target, after, limit)
         case .appliedIndex: writer.message(Tag.appliedIndex)
@@ -162,6 +165,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .job: self = try .job(payload.value())
         case .account: self = try .account(payload.value())
         case .past: self = try .past(payload.value())
+        case .personalData: self = try .personalData(payload.value())
         case .usedUpBudgets: self = .usedUpBudgets
         case .batchNames: self = .batchNames
         case .standings: self = try .standings([NameParcel](encoded: payload.value()))
@@ -202,6 +206,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
     case job(JobProgress?)
     case account(AccountMatches)
     case past(PastResult)
+    case personalData(PersonalDataResult)
     /// `nil` if the shard has no batch.
     case batchNames(BatchNames?)
     /// One list for each parcel.
@@ -219,6 +224,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case counts = 25, export = 26, mayReport = 27, outbox = 40, statistics = 41, digest = 42, relations = 60
         case audit = 80, dataset = 90, job = 100, account = 110
         case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142, mayGrant = 143
+        case personalData = 160
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -249,6 +255,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .batchNames(let names): writer.message(Tag.batchNames, names)
         case .standings(let standings): writer.value(Tag.standings, standings.encoded())
         case .past(let result): writer.value(Tag.past, result)
+        case .personalData(let result): writer.value(Tag.personalData, result)
         case .audit(let result): writer.value(Tag.audit, result)
         case .outbox(let first, let events):
             writer.message(Tag.outbox) {
@@ -288,6 +295,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .job: self = try .job(payload.field(1))
         case .account: self = try .account(payload.value())
         case .past: self = try .past(payload.value())
+        case .personalData: self = try .personalData(payload.value())
         case .usedUpBudgets: self = try .usedUpBudgets([ServiceName](encoded: payload.value()))
         case .batchNames: self = try .batchNames(payload.field(1))
         case .standings: self = try .standings([[NameStanding]](encoded: payload.value()))
@@ -308,6 +316,7 @@ extension Query {
         case .user(let name, _), .events(let name, _): .users([name])
         case .dataset(let query): query.needs
         case .past(let query): query.needs
+        case .personalData: Needs(version: StateVersion.personalData)
         case .appliedIndex: Needs(version: StateVersion.reach)
         case .batchNames, .standings, .usedUpBudgets: Needs(version: StateVersion.discoveryPasses)
         case .mayGrant: Needs(version: StateVersion.grantPreviews)

@@ -82,6 +82,8 @@ package struct ClientRecord: Hashable, Sendable, PackedRecord {
     package var isAgreementSecret = false
     package var isVouched: Bool = false
     package var displayName: String?
+    /// Whether an operator has reset it, and nobody has registered with its id since. From state version 15 on.
+    package var isReset: Bool = false
 
     package init(
         id: ClientID, screenName: String, state: ClientState, reason: String?, firstRegisteredAt: Timestamp,
@@ -101,17 +103,19 @@ package struct ClientRecord: Hashable, Sendable, PackedRecord {
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let (id, screenName) = try (coder.next(\.id), coder.next(\.screenName))
         let (hasReliability, isSecret): (UInt8, UInt8) = (0x80, 0x40)
-        let (byID, isVouched, isNamed): (UInt8, UInt8, UInt8) = (0x20, 0x10, 0x08)
+        let (byID, isVouched, isNamed, isReset): (UInt8, UInt8, UInt8, UInt8) = (0x20, 0x10, 0x08, 0x04)
         let head = try coder.next {
             $0.state.position | hasReliability.when($0.reliability != nil) | isSecret.when($0.isAgreementSecret)
                 | byID.when($0.capability.byID) | isVouched.when($0.isVouched) | isNamed.when($0.displayName != nil)
+                | isReset.when($0.isReset)
         }
         var record = try Self(
-            id: id, screenName: screenName, state: ClientState(position: head & 0x07), reason: coder.next(\.reason),
+            id: id, screenName: screenName, state: ClientState(position: head & 0x03), reason: coder.next(\.reason),
             firstRegisteredAt: coder.next(\.firstRegisteredAt), lastRegisteredAt: coder.next(\.lastRegisteredAt),
             lastAccessAt: coder.next(\.lastAccessAt), capability: coder.next(\.capability),
             statistics: coder.next(\.statistics))
         record.isAgreementSecret = head.has(isSecret)
+        record.isReset = head.has(isReset)
         record.isVouched = head.has(isVouched)
         record.capability.byID = head.has(byID)
         record.reliability = try coder.next(if: head.has(hasReliability), \.reliability)

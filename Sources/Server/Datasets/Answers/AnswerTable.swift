@@ -24,7 +24,7 @@ package struct AnswerRow: Sendable {
     private(set) var mergedValues: [MergedValue] = []
     /// `nil` if the row names no account.
     package var answer: AccountAnswer?
-    private let earlier: EarlierAnswer?
+    let earlier: EarlierAnswer?
     private var lastProfile: AccountProfile?
     /// The users of its account.
     package private(set) var users: [UserAddress] = []
@@ -41,7 +41,7 @@ package struct AnswerRow: Sendable {
     /// Its tick, its note and its mark. They are empty until ``take(_:)``.
     private(set) var contact = Contact()
     private var filed: FiledContact?
-    private var events: [RowEvent] = []
+    private(set) var events: [RowEvent] = []
     /// See ``PrivateFacts/eventsOfTies``.
     private(set) var eventsOfTies: [Timestamp] = []
 

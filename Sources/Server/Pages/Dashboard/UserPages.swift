@@ -27,8 +27,12 @@ struct UserPages {
         }
 
         var title: String {
-            let names =
-                prefix.isEmpty ? (state == nil ? "All accounts" : "Accounts") : "Names that begin with \(prefix)"
+            let names: String =
+                switch prefix {
+                case "": state == nil ? "All accounts" : "Accounts"
+                case ScreenName.idPrefix: "Accounts without a name"
+                default: "Names that begin with \(prefix)"
+                }
             return names + (state.map { ": \(PlainWords.state(ofTask: $0))" } ?? "")
         }
     }
@@ -40,7 +44,7 @@ struct UserPages {
         let shown = Selection(
             prefix: name?.folded ?? text.trimmingPrefix("@").lowercased(), service: visit.query["service"],
             state: visit.query["state"])
-        guard shown.prefix.isEmpty || ScreenName.isPrefix(shown.prefix) else {
+        guard ["", ScreenName.idPrefix].contains(shown.prefix) || ScreenName.isPrefix(shown.prefix) else {
             return DashboardPage(
                 title: "Accounts", sections: [Self.form(text, shown), .note("No name can begin with “\(text)”.")])
         }
@@ -59,13 +63,24 @@ struct UserPages {
         }
         // The exact name may be on a later page, or appear only in other users' lists.
         let exact: HTML = name.map { "<p>Look up the exact name: \(HTML.user($0.folded))</p>" } ?? ""
+        let nameless: HTML = await linkToNameless(beside: shown)
         return DashboardPage(
             title: "Accounts",
             sections: [
-                Self.form(text, shown), exact,
+                Self.form(text, shown), exact, nameless,
                 "<div><p class=\"links\">Question: \(services)</p><p class=\"links\">State: \(states)</p></div>",
                 .section(shown.title, id: "users", found),
             ])
+    }
+
+    /// Leads to the accounts that the list leaves out because they have no name, if there are any.
+    private func linkToNameless(beside shown: Selection) async -> HTML {
+        guard shown.prefix.isEmpty else { return "" }
+        var nameless: Selection = shown
+        nameless.prefix = ScreenName.idPrefix
+        guard let page = try? await visit.page(across: nameless.listings, cursor: "nameless"), !page.items.isEmpty
+        else { return "" }
+        return "<p>Some accounts have only an id, and are <a href=\"?\(nameless.query)\">listed separately</a>.</p>"
     }
 
     private static func form(_ text: String, _ shown: Selection) -> HTML {

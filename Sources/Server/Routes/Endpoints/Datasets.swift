@@ -40,7 +40,9 @@ extension Endpoints {
                 var graph = FollowGraph(of: record, asOf: operation.asOf, with: access(call))
                 graph.isWithin = operation.within
                 return .stream(format.contentType) { [graph] write in
-                    let counts: ExportCounts = try await graph.write(format, to: write).counts
+                    let summary: FollowGraph.Summary = try await graph.write(format, to: write)
+                    var counts: ExportCounts = summary.counts
+                    counts.follows = summary.follows
                     if operation.counts { try await write(counts.trailer) }
                 }
             },

@@ -34,7 +34,7 @@ package struct Endpoints: Sendable {
             figures,
             exports, backups, health,
         ]
-        let last: [[Route]] = [trust, datasets, datasetViews, notes, privateLeases, signIn]
+        let last: [[Route]] = [trust, datasets, datasetViews, notes, privateLeases, signIn, personalData]
         let operations: RouteTable = RouteTable(Array((first + last).joined()))
         let pages: [[Route]] = [dashboard(reading: operations), signInPages, publicPages(reading: operations)]
         let routes: [Route] = Array((first + pages + last).joined())

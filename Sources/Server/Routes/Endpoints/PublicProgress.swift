@@ -40,7 +40,9 @@ extension PublicFigures {
         self.init(try await read(QueryCall.statistics()).totals, services: services, now: environment.now())
         var next: PageRequest = PageRequest(limit: PublicFigures.clientsPerPage)
         repeat {
-            let page: Listing<ClientRecord> = try await read(ListingCall(.clients, next))
+            var page: Listing<ClientRecord> = try await read(ListingCall(.clients, next))
+            // A client that was reset cannot be quarantined, so nothing else could hide its name.
+            page.items.removeAll(where: \.isReset)
             add(page)
             next.cursor = page.next
         } while next.cursor != nil && clientPages < PublicFigures.maximumClientPages

@@ -23,7 +23,9 @@ extension Endpoints {
             Route(ListUserEvents.self) { operation, call in
                 let found: AccountLocation = try await call.run(
                     AccountCall(name: operation.screenName, search: .withoutUser))
-                return Page(try await call.list(.events(of: found.key)), API.Event.init)
+                return try await explainingAbsence(of: operation.screenName, found, call) {
+                    Page(try await call.list(.events(of: found.key)), API.Event.init)
+                }
             },
             Route(ListRelations.self) { operation, call in
                 let found: AccountLocation = try await call.run(
@@ -49,8 +51,9 @@ extension Endpoints {
 
     private func show(_ operation: ShowUser, _ call: Call) async throws -> API.UserRecord {
         let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName, search: .withoutUser))
-        var record: ShardMessages.UserRecord = try await call.run(
-            UserCall(name: found.key, asOf: operation.asOf, allowsPartial: operation.partial))
+        var record: ShardMessages.UserRecord = try await explainingAbsence(of: operation.screenName, found, call) {
+            try await call.run(UserCall(name: found.key, asOf: operation.asOf, allowsPartial: operation.partial))
+        }
         for key in found.keys.dropFirst() {
             do {
                 let alias: ShardMessages.UserRecord = try await call.run(QueryCall.user(key))
@@ -67,11 +70,47 @@ extension Endpoints {
         return shown
     }
 
+    /// Reads something of a user. If there is none, the refusal says where else the account is stored.
+    private func explainingAbsence<Value>(
+        of name: ScreenName, _ found: AccountLocation, _ call: Call, read: () async throws -> Value
+    ) async throws -> Value {
+        do { return try await read() } catch let refusal as Refusal where refusal == Refusal(.unknownUser) {
+            let place: String
+            if (try? await isListed(found, call)) == true {
+                place = "the follows of others name it"
+            } else if (try? await access(call).sender(named: name)) != nil {
+                place = "a dataset has it as a sender"
+            } else {
+                throw refusal
+            }
+            throw Refusal.notFound(
+                "\(name) is not a user, but \(place); \"dmcheck users show \(name) --all\" shows all that is stored")
+        }
+    }
+
+    /// Whether any stored list has an account that is not a user.
+    private func isListed(_ found: AccountLocation, _ call: Call) async throws -> Bool {
+        guard stateVersion >= StateVersion.relationsAndTrust else { return false }
+        do {
+            _ = try await call.run(
+                RelationsCall(of: .account(found, .out), filter: RelationFilter(), page: PageRequest(limit: 1)))
+            return true
+        } catch let refusal as Refusal where refusal == Refusal(.unknownUser) {
+            return false
+        }
+    }
+
     private func owner(_ operation: ShowOwner, _ call: Call) async throws -> NameOwner {
-        let seen: Mention? = try await call.run(AccountCall(name: operation.screenName, search: .withoutID)).lastSeen
+        let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName, search: .withoutID))
+        let seen: Mention? = found.lastSeen
         let account: AccountID? = try await account(seen?.account, named: operation.screenName, call)
+        var isKnown: Bool = seen != nil || account != nil
+        if !isKnown { isKnown = try await isListed(found, call) }
+        if !isKnown, stateVersion >= StateVersion.personalData {
+            isKnown = try await person(named: operation.screenName, call).hasKnownAnswers
+        }
         return .with {
-            $0.isKnown = seen != nil || account != nil
+            $0.isKnown = isKnown
             $0.accountID = account?.text
             $0.screenName = seen?.name?.folded
             $0.lastSeenAt = seen.flatMap { $0.at.milliseconds > 0 ? $0.at.date : nil }
@@ -79,7 +118,7 @@ extension Endpoints {
     }
 
     /// The id that the shards know for a name, or else that of a dataset's sender, which need not be a user.
-    private func account(_ known: AccountID?, named name: ScreenName, _ call: Call) async throws -> AccountID? {
+    func account(_ known: AccountID?, named name: ScreenName, _ call: Call) async throws -> AccountID? {
         if let known { known } else { try await access(call).sender(named: name) }
     }
 
@@ -102,7 +141,7 @@ extension Endpoints {
 extension UserRow {
     fileprivate init(_ item: UserListItem) {
         self.init()
-        screenName = item.user.screenName.folded
+        screenName = item.user.screenName.withoutVariant.folded
         accountID = item.user.accountID?.text
         state = item.state.rawValue
         priority = (item.lane ?? .normal).name
@@ -112,7 +151,7 @@ extension UserRow {
 }
 
 extension API.UserRecord {
-    fileprivate init(_ record: ShardMessages.UserRecord) {
+    init(_ record: ShardMessages.UserRecord) {
         self.init()
         let key: ScreenName = record.user.screenName
         screenName = (key.isID ? record.currentName ?? key.withoutVariant : key).folded

@@ -143,8 +143,9 @@ extension JSONStringRule {
         // In a pattern, a hyphen must come last.
         let signs: [String] = (Platform.nameSigns.filter { $0 != "-" } + "-").map { String($0) }
         return JSONStringRule(
-            "1 to \(ScreenName.maximumLength) of A-Z a-z 0-9 \(signs.joined(separator: " "))",
-            pattern: "^[A-Za-z0-9\(signs.joined())]{1,\(ScreenName.maximumLength)}$", accepts: ScreenName.isPrefix)
+            "1 to \(ScreenName.maximumLength) of A-Z a-z 0-9 \(signs.joined(separator: " ")), or \(ScreenName.idPrefix) for the accounts without a name",
+            pattern: "^([A-Za-z0-9\(signs.joined())]{1,\(ScreenName.maximumLength)}|\(ScreenName.idPrefix))$"
+        ) { ScreenName.isPrefix($0) || $0 == ScreenName.idPrefix }
     }()
 
     /// One or more of these words, separated by commas.

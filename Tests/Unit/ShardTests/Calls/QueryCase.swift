@@ -6,6 +6,7 @@ enum QueryCase: CallCase {
     case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
     case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex, batchNames, standings,
         usedUpBudgets, mayGrant
+    case personalData
 
     init(_ value: Query) {
         switch value {
@@ -35,6 +36,7 @@ enum QueryCase: CallCase {
         case .job: self = .job
         case .account: self = .account
         case .past: self = .past
+        case .personalData: self = .personalData
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .appliedIndex: self = .appliedIndex
@@ -89,6 +91,7 @@ enum QueryCase: CallCase {
         case .job: [.job(JobID(proxy: 1)), .job(JobID(proxy: .max))]
         case .account: AccountSample.queries.map { .account($0) }
         case .past: DatasetSample.pastQueries.map { .past($0) }
+        case .personalData: PersonalDataSample.queries.map { .personalData($0) }
         case .dataset: DatasetSample.queries.map { .dataset($0) }
         case .audit: RevertSample.queries.map { .audit($0) }
         case .statistics: [.statistics]
@@ -106,6 +109,7 @@ enum QueryResultCase: CallCase {
     case lease, leases, mayReport, users, user, events, counts, export, relations
     case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex, batchNames, standings,
         usedUpBudgets, mayGrant
+    case personalData
 
     init(_ value: QueryResult) {
         switch value {
@@ -133,6 +137,7 @@ enum QueryResultCase: CallCase {
         case .job: self = .job
         case .account: self = .account
         case .past: self = .past
+        case .personalData: self = .personalData
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .appliedIndex: self = .appliedIndex
@@ -173,6 +178,7 @@ enum QueryResultCase: CallCase {
         case .job: [.job(nil), .job(JobProgress())]
         case .account: AccountSample.matches.map { .account($0) }
         case .past: [.past(DatasetSample.past)]
+        case .personalData: [.personalData(PersonalDataResult()), .personalData(PersonalDataSample.result)]
         case .dataset: DatasetSample.results.map { .dataset($0) }
         case .audit: RevertSample.results.map { .audit($0) }
         case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]

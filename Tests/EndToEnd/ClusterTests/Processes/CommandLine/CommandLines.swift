@@ -38,6 +38,7 @@ struct CommandLines {
             users show one_\(mark)
             users show one_\(mark) --as-of 2026-01-01T00:00:00Z
             users show one_\(mark) --events
+            users show one_\(mark) --all
             dataset add \(users) --ask dm,followings --title Club --urgent
             dataset add \(users) --replace
             dataset list

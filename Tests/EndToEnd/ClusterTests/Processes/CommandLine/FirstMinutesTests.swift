@@ -49,7 +49,7 @@ extension RealNodes {
                     let shown: String = try await output("client", "show", client["id"].string ?? "")
                     #expect(!shown.contains("100 %"), "a client that was never compared has no agreement")
                 }
-                #expect(try await output("users", "recheck", "@Ann").contains("queued again     1"))
+                #expect(try await output("users", "recheck", "@Ann").contains("1 check for direct messages"))
             }
         }
     }

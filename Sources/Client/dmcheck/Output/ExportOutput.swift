@@ -1,0 +1,20 @@
+import CheckClient
+import CommandIO
+
+extension ExportCommand {
+    /// Writes the export, and then says what it lacks.
+    func write(_ call: Call<Done>, as format: ExportFormat) async throws {
+        let subject: ExportSubject = what ?? (format == .graphml ? .follows : .users)
+        var follows: FollowSearch? = asOf != nil && subject != .accounts ? FollowSearch(in: format) : nil
+        let nameless: Int = try await cluster.connected { client in
+            try await client.save(call) { piece in
+                follows?.search(piece)
+                Terminal.export(piece)
+            }
+            guard subject == .users || subject == .relations else { return 0 }
+            return try await NamelessUsers.count(in: .users(service: service, prefix: NamelessUsers.prefix), client)
+        }
+        asOf?.explainAsOf(missing: follows?.hasFound == false ? subject.rawValue : nil)
+        NamelessUsers.report(leftOut: nameless, part: subject == .relations ? "any lists of " : "", cluster)
+    }
+}
