@@ -10,12 +10,20 @@ extension ClusterClient {
             return try await self.upload(pieces, to: .addDataset(upload))
         }
 
+        let began = SuspendingClock.now
         do {
             guard UserFile(path: file).isRegular else { return try await attempt() }
             return try await repeatingUpload(isIdempotent: upload.replace, attempt)
         } catch ClientError.unreachable(let reason) {
+            // Proxies that limit the time of a request commonly allow 30 or 60 seconds.
+            let timeLimit: String =
+                began.duration(to: .now) < .seconds(30)
+                ? ""
+                : ". If it always ends after the same time, a proxy limits uploads, as Traefik does with readTimeout: "
+                    + "see \"A reverse proxy\" in Operating.md"
             throw CommandFailure(
                 "\(reason); the dataset was added fully or not at all, so you can safely add it again with --replace"
+                    + timeLimit
             )
         }
     }

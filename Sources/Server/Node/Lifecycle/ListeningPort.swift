@@ -83,6 +83,10 @@ extension StartError {
             return StartError("the port of \(address) is in use", remedy: "stop what listens there, or \(another)")
         case EADDRNOTAVAIL:
             return StartError("cannot listen on \(address): this machine has no such address", remedy: another)
+        case EACCES where address.port < 1024:
+            return StartError(
+                "cannot listen on \(address): a port below 1024 needs the capability CAP_NET_BIND_SERVICE",
+                remedy: "see \"With a domain name\" in Operating.md, or \(another)")
         default:
             return StartError(
                 "cannot listen on \(address): \(String(cString: strerror(error.errnoCode)).lowercased())",

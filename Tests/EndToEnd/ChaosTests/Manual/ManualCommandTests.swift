@@ -162,11 +162,14 @@ struct ManualCommandTests {
             try reader.expect(
                 "changes.csv", has: [["account": "nature.com", "change": "verdict", "from": "non_dm", "to": "dm"]])
 
-            try await reader.next("users delete")
+            let held = try await reader.next("users delete")
+            #expect(held.contains("row in the dataset"))
             let remaining = try reader.world.rows().filter { $0["Bluesky"] != "@esa.int" }
             try reader.expect("remaining.csv", has: remaining)
             #expect(try await !reader.run("dmcheck dataset graph people").contains("esa.int"))
 
+            // The test `ending` runs the remaining blocks.
+            reader.skipShellBlocks()
             try reader.turn(to: "Trust.md")
             try await reader.next("trust=sampled")
             let client = try #require(try await reader.json("client list")["items"].array.first?["id"].string)
@@ -174,6 +177,33 @@ struct ManualCommandTests {
             try await reader.run("export ID=\(client)")
             try await reader.next("client revert")
             try reader.expect("reverted.csv", has: remaining.map { ["Name": $0["Name"] ?? "", "verdict": ""] })
+        }
+    }
+
+    @Test("a campaign ends: its results stay, and all else is erased")
+    func ending() async throws {
+        try await ManualReader.follow("Organising.md") { reader in
+            try await reader.nextInBackground("dmcheck start") { try await reader.succeeds("dmcheck counts") }
+            try await reader.next("dataset add")
+            try await reader.nextUntilDone("dmcheck work") { try await reader.isAnswered() }
+            reader.skipShellBlocks()
+            let blocks = Array(reader.page.blocks("sh").drop { !$0.contains("service pause") })
+            try #require(blocks.count == 3)
+
+            try await reader.run(blocks[0] + blocks[1])
+            let settings = try await reader.json("settings show")
+            #expect(settings["publicPage"] == false)
+            #expect(try reader.text("volunteers.txt").split(separator: "\n").count >= 2)
+            try await reader.run("dmcheck dataset delete people && dmcheck service revoke followings-bluesky")
+            try await reader.run("dmcheck export --format graphml > kept.graphml")
+            #expect(try reader.edges("kept.graphml") == reader.world.follows())
+
+            try await reader.run(
+                "node=$(cat dmcheck-data/dmcheck.pid); kill $node; tail --pid $node -s 0.1 -f /dev/null")
+            try await reader.run(blocks[2])
+            #expect(try await !reader.succeeds("test -e dmcheck-data"))
+            try reader.expect("results.csv", has: reader.world.rows(withFollowings: true))
+            #expect(try reader.edges("results.graphml") == reader.world.follows())
         }
     }
 
