@@ -112,6 +112,7 @@ package struct PublicProgress: Model {
     }
 
     package var at = Date.distantPast
+    package var rounded: Bool?
     package var accounts: Int?
     package var finished = 0
     package var remaining = 0
@@ -126,6 +127,7 @@ package struct PublicProgress: Model {
     package static let schemaName = "PublicFigures"
     package static let schemaNote =
         "finished, remaining: tasks of all services; accounts: the distinct accounts of those tasks; "
-        + "volunteers: the first 100, but empty for a client"
+        + "volunteers: the first 100, but empty for a client; "
+        + "rounded: set with spot checks, when the counts are rounded up and are those of an earlier time, at"
     package init() {}
 }

@@ -132,17 +132,59 @@ static const struct {
     {"bluesky.js", (const unsigned char[]){
         #embed "../Pages/Assets/Volunteer/bluesky.js" suffix(, 0)
     }},
+    {"calls.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/calls.js" suffix(, 0)
+    }},
     {"client.js", (const unsigned char[]){
         #embed "../Pages/Assets/Volunteer/client.js" suffix(, 0)
+    }},
+    {"cluster.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/cluster.js" suffix(, 0)
     }},
     {"curve.js", (const unsigned char[]){
         #embed "../Pages/Assets/Volunteer/curve.js" suffix(, 0)
     }},
+    {"figures.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/figures.js" suffix(, 0)
+    }},
+    {"host.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/host.js" suffix(, 0)
+    }},
     {"identity.js", (const unsigned char[]){
         #embed "../Pages/Assets/Volunteer/identity.js" suffix(, 0)
     }},
+    {"lease.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/lease.js" suffix(, 0)
+    }},
+    {"leases.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/leases.js" suffix(, 0)
+    }},
+    {"leaving.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/leaving.js" suffix(, 0)
+    }},
     {"lists.js", (const unsigned char[]){
         #embed "../Pages/Assets/Volunteer/lists.js" suffix(, 0)
+    }},
+    {"notices.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/notices.js" suffix(, 0)
+    }},
+    {"old-browser.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/old-browser.js" suffix(, 0)
+    }},
+    {"pace.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/pace.js" suffix(, 0)
+    }},
+    {"requests.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/requests.js" suffix(, 0)
+    }},
+    {"schedule.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/schedule.js" suffix(, 0)
+    }},
+    {"screen.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/screen.js" suffix(, 0)
+    }},
+    {"tab.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/tab.js" suffix(, 0)
     }},
     {"thanks.html", (const unsigned char[]){
         #embed "../Pages/Assets/Volunteer/thanks.html" suffix(, 0)
@@ -155,6 +197,12 @@ static const struct {
     }},
     {"volunteer.js", (const unsigned char[]){
         #embed "../Pages/Assets/Volunteer/volunteer.js" suffix(, 0)
+    }},
+    {"waiting.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/waiting.js" suffix(, 0)
+    }},
+    {"workload.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Volunteer/workload.js" suffix(, 0)
     }},
 };
 

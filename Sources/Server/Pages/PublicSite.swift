@@ -4,6 +4,10 @@ import Values
 
 /// The page for volunteers and the thanks page.
 package struct PublicSite: Sendable {
+    /// What an app shows below the title in its card of a link, unless the organiser has set `publicAbout`.
+    private static let usualDescription: String =
+        "Your browser can help to check a list of Bluesky accounts. You need no account, and there is nothing to install."
+
     /// Where the page for volunteers looks accounts up.
     private let bluesky: WebAddress
     /// The origins of the other nodes, at which a tab continues if this node fails.
@@ -27,12 +31,14 @@ package struct PublicSite: Sendable {
 
     /// Fills the placeholders of the form `{{name}}`.
     private func page(_ template: String, _ settings: ClusterSettings) -> Answer {
-        let about: [HTML] = settings.publicAbout.split(whereSeparator: \.isNewline).map {
-            "<p class=\"lead about\">\(String($0))</p>"
-        }
+        let paragraphs = settings.publicAbout.split(whereSeparator: \.isNewline).map(String.init)
+        let about: [HTML] = paragraphs.map { "<p class=\"lead about\">\($0)</p>" }
+        let description = paragraphs.isEmpty ? Self.usualDescription : paragraphs.joined(separator: " ")
         let values: [Substring: HTML] = [
             "bluesky": "\(bluesky.base)", "about": "\(about)", "nodes": "\(otherNodes().joined(separator: " "))",
             "title": "\(settings.publicTitle.isEmpty ? "Lend us a browser tab" : settings.publicTitle)",
+            "thanks": "\(settings.publicTitle.isEmpty ? "Thanks" : "Thanks: " + settings.publicTitle)",
+            "description": "\(description)",
             "asker": settings.publicTitle.isEmpty ? "" : "<p class=\"lead about\">\(settings.publicTitle)</p>",
         ]
         let text: String = template.replacing(/\{\{(\w+)\}\}/) {

@@ -25,10 +25,8 @@ const profile = ({ did, name, shownHandle, allowIncoming, follows, followers, la
 export class BlueskyStandIn {
   /** Each has the verdict that a checker must report. */
   accounts = [];
-  /** When the requests of browsers came. */
+  /** When the look-ups of browsers came. */
   times = [];
-  /** The next answers to browsers, each `[status, text, headers]`. */
-  faults = [];
   /** Those of the one list, whose key is `list`. A starter pack has it, and has the short link `/go/Pack`. */
   members = [];
   #byActor = new Map();
@@ -58,14 +56,13 @@ export class BlueskyStandIn {
   }
 
   async #serve(request, response) {
-    const isBrowser = "origin" in request.headers;
-    if (isBrowser) this.times.push(Date.now());
-    // Only look-ups are held. A volunteer asks for the platform's health before its first lease.
-    if (request.url !== "/xrpc/_health") await this.#gate;
-    const [status, body, headers] = isBrowser && this.faults.shift() || this.#answer(new URL(request.url, "http://host"));
-    response.writeHead(status, {
-      "content-type": "application/json", "access-control-allow-origin": "*", "access-control-expose-headers": "*", ...headers,
-    }).end(typeof body === "string" ? body : JSON.stringify(body));
+    // Only look-ups are counted and held. A volunteer asks for the platform's health before its first lease.
+    const isLookUp = request.url !== "/xrpc/_health" && !request.url.endsWith("?actors=bsky.app");
+    if (isLookUp && "origin" in request.headers) this.times.push(Date.now());
+    if (isLookUp) await this.#gate;
+    const [status, body] = this.answer(new URL(request.url, "http://host"));
+    response.writeHead(status, { "content-type": "application/json", "access-control-allow-origin": "*" })
+      .end(typeof body === "string" ? body : JSON.stringify(body));
   }
 
   /** An account's lists are its `follows` and `followers`. While it has `cutShort`, that many readings end after one page. */
@@ -85,7 +82,8 @@ export class BlueskyStandIn {
     return [200, { list: { name: "A pack", listItemCount: this.members.length }, items, cursor: end < this.members.length ? String(end) : undefined }];
   }
 
-  #answer({ pathname, searchParams }) {
+  /** Returns the status and the body. */
+  answer({ pathname, searchParams }) {
     const owner = this.accounts[1]?.did;
     if (pathname === "/xrpc/_health") return [200, {}];
     if (pathname === "/go/Pack") return [200, { url: `https://bsky.app/start/${owner}/pack` }];

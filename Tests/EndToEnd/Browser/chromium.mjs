@@ -98,7 +98,8 @@ class Tab {
 
   /** A page shows its controls before its scripts have run. */
   #waitFor(selector) {
-    const probe = `document.readyState === "complete" && document.querySelector(${JSON.stringify(selector)}).checkVisibility()`;
+    const found = `document.querySelector(${JSON.stringify(selector)})`;
+    const probe = `document.readyState === "complete" && (${found}.checkVisibility?.() ?? ${found}.getClientRects().length)`;
     return until(`${selector} is there`, () => this.evaluate(probe));
   }
 
@@ -188,21 +189,24 @@ class Tab {
   async #checkAccessibility() {
     if (!await this.evaluate("'axe' in window")) await this.evaluate(`${readFileSync(process.env.AXE, "utf8")}\n; 0`);
     assert.deepEqual(await this.evaluate(
-      "axe.run({ preload: false }).then(found => found.violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))"), []);
+      "axe.run({ preload: false, resultTypes: ['violations'] }).then(found => found.violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))"), []);
   }
 
-  /** Checks that the page fits a wide and a narrow window, and that axe finds nothing. Saves pictures if `prefix` is a path. */
+  /**
+   * Checks that the page fits a wide and a narrow window, and that axe finds nothing. Each width has one of the colour schemes,
+   * because axe is slow. If `prefix` is a path, each has both, and their pictures are saved.
+   */
   async checkLayout(prefix) {
     // A page has its text before its styles.
     await this.#waitFor("body");
-    for (const [size, width] of [["narrow", 360], ["wide", 1280]]) {
+    for (const [size, width, scheme] of [["narrow", 360, "light"], ["wide", 1280, "dark"]]) {
       await this.resize(width, 800);
       const tooWide = `[...document.querySelectorAll("body *")].filter(part => part.getBoundingClientRect().right > ${width})`;
       const culprits = await this.evaluate(`${tooWide}.filter(part => !part.closest(".wide > *")).map(part => part.outerHTML.slice(0, 200))`);
       assert.equal(await this.evaluate("document.documentElement.scrollWidth"), width, `too wide: ${culprits.slice(0, 5)}`);
       assert.deepEqual(await this.evaluate(
         "[...document.querySelectorAll('.card')].filter(card => card.scrollWidth > card.clientWidth).map(card => card.innerText)"), []);
-      for (const value of ["light", "dark"]) {
+      for (const value of prefix ? ["light", "dark"] : [scheme]) {
         await this.send("Emulation.setEmulatedMedia", { features: [{ name: "prefers-color-scheme", value }] });
         // Scripts/test-browser has said so if it has no axe.
         if (process.env.AXE !== "") await this.#checkAccessibility();

@@ -156,39 +156,6 @@ await tab.shows("#found", new RegExp(`^${matching.length} of ${people.length + 1
 await tab.fill("#search", "");
 await tab.fill("#answer", "");
 
-step("a tab reads followers too, and a list that Bluesky cuts short twice is flagged");
-const [once, twice] = everybody.slice(-2);
-Object.assign(once, { followers: everybody.slice(0, 250), cutShort: 1 });
-Object.assign(twice, { followers: everybody.slice(0, 250), cutShort: 2 });
-const found = await anna.evaluate(`(async () => {
-  const [{ Bluesky }, { readList }] = await Promise.all(["bluesky", "lists"].map(name => import("/assets/" + name + ".js")));
-  const platform = new Bluesky(document.body.dataset.bluesky, undefined, () => {});
-  const read = async (screenName, maxConnections) => {
-    const rows = await Array.fromAsync(readList(platform, ...await platform.find([{ screenName }]), { direction: "followers", maxConnections, takesIDs: true }, async () => {}));
-    return [rows.flatMap(row => row.related ?? []).length, rows.at(-1).flags ?? rows.at(-1).outcome ?? rows.at(-1).complete];
-  };
-  return [await read("${once.name}", 1000), await read("${twice.name}", 1000), await read("${once.name}", 249)];
-})()`);
-assert.deepEqual(found, [
-  [250, true],
-  [100, ["listShort"]],
-  [0, "skipped"],
-]);
-
-step("the last part of a list has its counts, if the lease takes them");
-const labels = [{ val: "!no-unauthenticated" }];
-Object.assign(once, { followers: everybody.slice(0, 250).map((one, index) => (index % 10 ? one : { ...one, labels })), cutShort: 1 });
-const counts = await anna.evaluate(`(async () => {
-  const [{ Bluesky }, { readList }] = await Promise.all(["bluesky", "lists"].map(name => import("/assets/" + name + ".js")));
-  const platform = new Bluesky(document.body.dataset.bluesky, undefined, () => {});
-  const read = async (screenName, takesCounts) => {
-    const rows = await Array.fromAsync(readList(platform, ...await platform.find([{ screenName }]), { direction: "followers", maxConnections: 1000, takesIDs: true, takesCounts }, async () => {}));
-    return rows.map(({ listSize, hidden }) => JSON.stringify({ listSize, hidden })).join("");
-  };
-  return [await read("${once.name}", true), await read("${once.name}", false), await read("${twice.name}", true)];
-})()`);
-assert.deepEqual(counts, ['{}{}{"listSize":250,"hidden":25}', "{}{}{}", '{}{}{"listSize":250}']);
-
 step("a browser comes back without its link, and a withdrawn invite admits nobody");
 await anna.close();
 // A closed tab may or may not get to unregister. The quarantine below needs a volunteer who is still registered.

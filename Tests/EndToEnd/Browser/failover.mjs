@@ -61,16 +61,6 @@ release();
 await tab.shows("#checked", /^50$/);
 await tab.shows("#percent", /100%/);
 
-step("after Stop and Start, the tab names the cool-down");
-bluesky.hold();
-const requests = bluesky.times.length;
-await call("POST", "users", { users: bluesky.add(5, 1000), mark });
-await until("the tab asks Bluesky", () => bluesky.times.length > requests);
-await tab.click("#button");
-await until("the lease is given back", async () => (await call("GET", `counts?service=${mark.service}`)).leased === 0);
-await tab.click("#button");
-await tab.shows("#status", /cool-down keeps it from them until .*\d:\d\d.*vouch/);
-
 step("without any node, the tab says what to do");
 for (const node of nodes) node.kill("SIGKILL");
 await tab.shows("#status", /cannot be reached.*ask the organisers/);

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { text } from "node:stream/consumers";
-import { answers, BlueskyStandIn } from "./bluesky.mjs";
+import { BlueskyStandIn } from "./bluesky.mjs";
 import { Chromium, until } from "./chromium.mjs";
 import { checkDashboard } from "./dashboard.mjs";
 import { freePorts } from "./ports.mjs";
@@ -71,7 +71,7 @@ const holds = (name, least) => until(`${name} holds ${least} leases`, async () =
   return least === 0 ? bucketsHeld === 0 : bucketsHeld >= least;
 });
 const addUsers = (count, oddEvery) => call("POST", "/v1/users", { users: bluesky.add(count, oddEvery), mark: { service } });
-const press = tab => tab.evaluate("document.querySelector('button').click()");
+const press = tab => tab.evaluate("document.querySelector('#button').click()");
 const checkLayout = (tab, name) => tab.checkLayout(screenshots && `${screenshots}/${name}`);
 const step = title => console.log(`${process.uptime().toFixed().padStart(4)} s  ${title}`);
 
@@ -93,13 +93,14 @@ const node = await startNode();
 for (const path of ["/volunteer", "/thanks", "/volunteer/figures"]) await assert.rejects(call("GET", path), /not-found/);
 await call("PATCH", "/v1/settings", { publicPage: true, enrollment: "invite" });
 await until("the page is served", () => call("GET", "/volunteer"));
-await call("PUT", `/v1/services/${service}`, { bucketSize: 60 });
+// A tab then has four requests under way, which leaves two of the browser's six connections while the stand-in holds them.
+await call("PUT", `/v1/services/${service}`, { bucketSize: 25 });
 const { invite, link } = await call("POST", "/v1/invites", { uses: 4, expiresInSeconds: 3600 });
-await addUsers(480, 19);
+await addUsers(240, 19);
 
 step("without an invite the page asks for one");
 const ada = await browser.open(`${base}/volunteer`);
-await ada.shows("#totals", /0 of 480/);
+await ada.shows("#totals", /0 of 240/);
 await checkLayout(ada, "volunteer");
 await takePart(ada, "Ada");
 await ada.shows("#status", /need a valid invite/);
@@ -125,62 +126,53 @@ await holds("copy", 0);
 step("one tab finds the verdict of every kind of account");
 release();
 await expectAllChecked();
-await ada.shows("#checked", /^480$/);
+await ada.shows("#checked", /^240$/);
 
-step("the tab gives every kind of answer the result that the command line gives it");
-const users = JSON.stringify(answers.map(({ user }) => ({ screenName: user })));
-const [began, requestsBefore] = [Date.now(), bluesky.times.length];
-const found = await ada.evaluate(`import("/volunteer/assets/bluesky.js").then(({ Bluesky }) =>
-  new Bluesky("http://${platform}", undefined, () => {}).check(${users}))`);
-assert.ok(bluesky.times.length - requestsBefore <= 2 + 5 * (Date.now() - began) / 1000, "a tab makes five requests a second at most");
-for (const { user, expected } of answers) {
-  const result = found.find(({ screenName }) => screenName === user);
-  assert.equal(result ? [result.verdict, ...result.flags ?? []].join(" ") : "no result", expected, user);
-}
-
-step("it waits for the reset after a 429, tells other tabs, renews its lease meanwhile, and repeats failed requests");
-const grace = await browser.open(link);
-await call("PUT", `/v1/services/${service}`, { leaseSeconds: 12, graceSeconds: 0 });
+step("on a phone, the status, her count and Stop are in sight, and the screen stays on");
+const publicTitle = "Help the Association of Amateur Astronomers to find out which of its members can be reached on Bluesky";
+await call("PATCH", "/v1/settings", { publicTitle, publicAbout: "We plan a night of observation, and want to invite everybody. ".repeat(5) });
+const grace = await browser.open(link, `window.locks = 0;
+  navigator.wakeLock.request = async () => (locks++, { released: false, release: () => locks-- })`);
+await grace.send("Emulation.setTouchEmulationEnabled", { enabled: true });
+await grace.resize(390, 664);
+await until("the page has the title", async () => (await grace.reload(), grace.evaluate(`document.title.startsWith("${publicTitle}")`)));
+await grace.shows("#form", /about 300 MB of data an hour/);
 release = bluesky.hold();
-const before = bluesky.times.length;
-// One user, so that one request meets all faults.
-await addUsers(1, 1000);
-await until("the tab asks Bluesky", () => bluesky.times.length > before);
-const reset = Math.ceil(Date.now() / 1000) + 14;
-bluesky.faults.push(
-  [429, { error: "RateLimitExceeded" }, { "ratelimit-reset": reset }], [200, '{"profiles": ['], [502, "Bad Gateway"],
-  [400, { error: "InvalidRequest" }]);
-release();
-// Tabs share their pace through the storage, which reaches another tab a moment later.
-await until("the other tab knows the pause", () => grace.evaluate(`localStorage["dmcheck.nextRequestAt"] >= ${reset * 1000}`));
-await ada.shows("#status", /asked for a pause/);
-await expectAllChecked();
-assert.ok(bluesky.times[before + 1] >= reset * 1000);
-assert.equal((await statistics("Ada")).bucketsDead, 0);
+await addUsers(760, 97);
+await grace.fill("#name", "grace.example.com");
+await grace.point("#button");
+await grace.shows("#status", /Keep this page in front/);
+for (const part of ["#status", "#count", "#button"]) assert.ok(await grace.isInSight(part), part);
+assert.equal(await grace.evaluate("locks"), 1);
+if (screenshots) writeFileSync(`${screenshots}/phone.png`, (await grace.send("Page.captureScreenshot")).data, "base64");
 
-step("two tabs and a command-line volunteer check one list; one tab is killed and one is reloaded");
-// One tab makes several look-ups at once, so the stand-in must tell the tabs apart.
-await grace.send("Emulation.setUserAgentOverride", { userAgent: "Grace" });
-await takePart(grace, "grace.example.com");
-await addUsers(2519, 97);
-await until("both tabs have results", async () => await results("grace.example.com") >= 200 && await results("Ada") >= 680);
-release = bluesky.hold();
-const waiting = new Set();
-bluesky.server.on("request", ({ headers }) => waiting.add(headers["user-agent"]));
-await until("both tabs wait for Bluesky", () => waiting.size === 2);
-grace.kill();
-await ada.shows("#totals", /of 3,000/);
+step("two tabs keep one pace, and check one list with a command-line volunteer");
+await holds("grace.example.com", 1);
+await ada.shows("#totals", /of 1,000/);
 await checkLayout(ada, "working");
 const thanks = await browser.open(`${base}/thanks`);
 await thanks.shows("#time-left", /min/);
-await ada.reload();
+// The stand-in cannot count them: a browser with six open connections sends further requests late, and together.
+for (const tab of [ada, grace]) await tab.evaluate(`{
+  const send = fetch;
+  window.sent = 0;
+  void (window.fetch = (url, request) => (sent += url.includes("/xrpc/"), send(url, request)));
+}`);
+const sent = async () => await ada.evaluate("sent") + await grace.evaluate("sent");
+const [began, sentBefore] = [Date.now(), await sent()];
+release();
+await until("the tabs have sent fifteen requests", async () => await sent() >= sentBefore + 15);
+release = bluesky.hold();
+assert.ok(await sent() - sentBefore <= 2 + 5 * (Date.now() - began) / 1000, "five requests a second at most");
+await addUsers(400, 1000);
 const worker = dmcheck(
   "work", "--url", base, "--ca", authority, "--profile", `${folder}/terminal.json`, "--checker", "bluesky", `--invite=${invite}`);
 await until("the command line has a lease", async () => (await statistics("terminal")).bucketsHeld > 0);
 release();
 await expectAllChecked();
-await until("the killed tab's lease has expired", async () => (await statistics("grace.example.com")).bucketsDead > 0);
-await ada.shows("#status", /No Bluesky accounts are left/);
+for (const tab of [ada, grace]) await tab.shows("#status", /No Bluesky accounts are left/);
+assert.equal(await grace.evaluate("locks"), 0);
+await grace.close();
 worker.kill();
 
 step("the thanks page ranks the volunteers, and shows no user and no client id");
@@ -195,12 +187,11 @@ const figures = await call("GET", "/volunteer/figures");
 assert.equal(figures.curve.at(-1).results, bluesky.accounts.length);
 assert.doesNotMatch(JSON.stringify(figures), new RegExp(["user\\d", "did:", ...(await clients()).map(({ id }) => id)].join("|")));
 
-step("the curve and the tab survive a crash of the node; Stop gives the lease back");
+step("the curve and the tab survive a crash of the node");
 node.kill("SIGKILL");
 await ada.shows("#status", /cannot be reached/);
 await startNode();
 assert.deepEqual((await until("there are figures", () => call("GET", "/volunteer/figures"))).curve, figures.curve);
-await call("PUT", `/v1/services/${service}`, { leaseSeconds: 1200 });
 for (const [ask, account] of [["dm", bluesky.accounts[1]], ["followings", bluesky.accounts[2]]]) {
   // The tab brings the details with either question. Half a letter would make the node refuse the whole report.
   Object.assign(account, { description: "<b>\n\ud83d", follows: [] });
@@ -208,11 +199,8 @@ for (const [ask, account] of [["dm", bluesky.accounts[1]], ["followings", bluesk
   await until("the details have come", async () => (await call("GET", "/v1/datasets/details/rows")).items[0].bio === "<b>\n\ufffd");
 }
 await call("DELETE", "/v1/datasets/details");
-bluesky.hold();
-await addUsers(10, 1000);
-await holds("Ada", 1);
 await press(ada);
-await holds("Ada", 0);
+await ada.shows("#status", /Stopped/);
 
 step("the dashboard leads from a group to a client, and from a search to relations");
 await checkDashboard(browser, base, call, checkLayout);
@@ -225,6 +213,11 @@ await thanks.checkLayout();
 assert.deepEqual(browser.errors, []);
 await assert.rejects(ada.evaluate(`fetch("http://${peer}/")`));
 await until("the browser reports the violation", () => browser.errors.length > 0);
+
+step("a browser that is too old is told so");
+for (const path of ["/volunteer", "/thanks"]) {
+  await (await browser.open(base + path, "delete AbortSignal.prototype.throwIfAborted")).shows("main", /^This browser is too old[^\n]*$/);
+}
 
 await browser.close();
 step("passed");

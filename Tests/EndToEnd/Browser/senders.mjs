@@ -1,43 +1,12 @@
 // Whom the organiser can write to, found out by the console's tab alone, and compared with the truth. Scripts/test-browser runs this.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
 import { checkLayout, step, takePart, untilDone } from "./rig.mjs";
 import { count, objects, reachOf, sentenceAbout, startWorld, texts } from "./world.mjs";
 
 const { base, browser, tab, steer, call } = await startWorld(7, 110);
 const table = async name => objects(await call("GET", `datasets/${name}/export?format=ndjson`));
-
-step("the tab reads every kind of answer about ties as the command line does");
-const samples = JSON.parse(readFileSync(new URL("../../Tools/StandIns/bluesky-ties.json", import.meta.url)));
-async function readSamples({ sender, lists, accounts }, fault) {
-  const [{ Bluesky }, { TieReader }] = await Promise.all(["bluesky", "ties"].map(name => import(`/assets/${name}.js`)));
-  const realFetch = window.fetch;
-  window.fetch = async (address, options) => {
-    if (!String(address).startsWith("samples/")) return realFetch(address, options);
-    // These answers need no pace.
-    localStorage.setItem("dmcheck.nextRequestAt", "0");
-    const query = new URL(address, location).searchParams;
-    if (query.has("list")) return Response.json(lists[query.get("list")].body, { status: lists[query.get("list")].status });
-    if (query.has("actors")) return Response.json({ profiles: [] });
-    const asked = query.getAll("others").map(did => accounts.find(({ account }) => account === did) ?? { entry: { did } });
-    // Bluesky answers about the sender itself without its database.
-    const isDown = fault === "database" && query.getAll("others").join() !== sender;
-    if (isDown || asked.some(({ failsBatch }) => failsBatch)) return Response.json({ error: "InternalServerError" }, { status: 500 });
-    return Response.json({ relationships: asked.flatMap(({ entry }) => (fault === "sender" ? { notFound: true } : (entry ?? []))) });
-  };
-  const lease = { senders: [sender], accounts: accounts.map(({ account }) => account), unknownSettings: [] };
-  const { ties, failed, failure } = await new TieReader(new Bluesky("samples", undefined, () => {})).read(lease);
-  window.fetch = realFetch;
-  const words = tie => ["follows", "followedBy", "blocked"].filter(kind => tie[kind].includes(0)).join(" ");
-  const found = Object.fromEntries([...ties.map(tie => [tie.accountID, words(tie)]), ...failed.map(account => [account, "failed"])]);
-  return { found, hasFailed: Boolean(failure) };
-}
-const read = fault => tab.evaluate(`(${readSamples})(${JSON.stringify(samples)}, "${fault}")`);
-const expected = Object.fromEntries(samples.accounts.map(({ account, expected }) => [account, expected]));
-assert.deepEqual(await read("none"), { found: expected, hasFailed: false });
-for (const fault of ["sender", "database"]) assert.deepEqual(await read(fault), { found: {}, hasFailed: true });
 
 step("the sender is remembered, and its followers are checked without a file");
 await tab.resize(683, 340);

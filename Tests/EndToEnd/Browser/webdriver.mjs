@@ -85,7 +85,7 @@ async function connectMarionette(port) {
     });
 }
 
-export async function openFirefox(program, home, morePreferences = {}) {
+export async function openFirefox(program, home) {
   const { launch, end } = launcher(home);
   const [[port], deadEnd] = await Promise.all([freePorts(1), startDeadEnd()]);
   const preferences = {
@@ -104,7 +104,6 @@ export async function openFirefox(program, home, morePreferences = {}) {
     // Spare processes only cost time.
     "dom.ipc.processPrelaunch.enabled": false,
     "browser.newtabpage.enabled": false,
-    ...morePreferences,
   };
   const lines = Object.entries(preferences).map(([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`);
   writeFileSync(`${home}/user.js`, lines.join(""));

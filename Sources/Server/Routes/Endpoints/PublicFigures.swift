@@ -122,6 +122,7 @@ struct PublicFigures: Sendable {
         let ranking = volunteers.values.sorted { ($1.results, $0.name) < ($0.results, $1.name) }
         return .with {
             $0.at = now.date
+            $0.rounded = isBlurred ? true : nil
             $0.accounts = shown(accounts)
             $0.finished = shown(finished)
             $0.remaining = shown(remaining)

@@ -2,7 +2,7 @@ import CheckClient
 import Foundation
 import Testing
 
-/// `Tests/EndToEnd/Browser/pages.mjs` puts the same table to the browser's checker.
+/// `Tests/Simulation/Tab/answers.test.mjs` puts the same table to the browser's checker.
 @Suite("Every kind of answer from Bluesky")
 struct BlueskyAnswerTests {
     private struct Table: PlatformAPI {

@@ -125,6 +125,19 @@ struct PublicPagesTests {
         }
         #expect(finished == [700, 700, 700, 700, 900])
         #expect(try await site.get(Self.figures).text.contains(#""name":"ann","results":200"#))
+        #expect(try await site.get(Self.figures).text.contains(#""rounded":true"#))
+        #expect(try await !Site().get(Self.figures).text.contains("rounded"))
+    }
+
+    @Test("the card of a link has the organiser's title and text, as text", arguments: ["/volunteer", "/thanks"])
+    func card(path: String) async throws {
+        let site = Site()
+        site.settings.set { ($0.publicTitle, $0.publicAbout) = (#"A "club" <b>"#, "One & {{title}}\nTwo") }
+        let page = try await site.get(path).text
+        let title = (path == "/thanks" ? "Thanks: " : "") + "A &quot;club&quot; &lt;b&gt;"
+        #expect(page.contains("<title>\(title) · dmcheck</title>"))
+        #expect(page.contains(#"<meta property="og:title" content="\#(title)">"#))
+        #expect(page.contains(#"<meta property="og:description" content="One &amp; {{title}} Two">"#))
     }
 
     @Test("every file that the pages refer to is served, and an unknown one is not")
@@ -141,7 +154,7 @@ struct PublicPagesTests {
                 if target.hasPrefix("/volunteer/assets/"), seen.insert(target).inserted { open.append(target) }
             }
         }
-        #expect(seen.count == 12)
+        #expect(seen.count == 27)
         #expect(try await site.get("/volunteer/assets/volunteer.html").status == 404)
         #expect(try await site.get("/volunteer/assets/volunteer.html%00.js").status != 200)
     }

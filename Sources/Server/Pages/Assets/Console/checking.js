@@ -1,18 +1,51 @@
 // The organiser's own volunteer, in the console's tab. It goes on from page to page, until it is stopped.
 
-import { call, on, part, tell } from "./api.js";
-import { Client, newCredential } from "./client.js";
+import { on, part, tell } from "./api.js";
+import { Calls, isRefusal } from "./calls.js";
+import { Client } from "./client.js";
+import { Cluster } from "./cluster.js";
 import { number, stored } from "./common.js";
-import { claim, Identities } from "./identity.js";
+import { browserHost } from "./host.js";
+import { Identities } from "./identity.js";
+import { errorNotice } from "./notices.js";
 import { PrivateWorker } from "./private.js";
 
 /** Set by the form for a new dataset, so that its page begins to check. */
 export const isAskedToCheck = stored("sessionStorage", "dmcheck.organiser.starts");
 
+/** @typedef {(method: string, path: string, json?: object) => Promise<any>} Caller */
+
+/**
+ * Makes calls with the organiser's session. Like the client's own, they are repeated while the node restarts.
+ * @param {Cluster} cluster
+ * @param {AbortSignal} signal
+ * @param {(notice?: string) => void} onTrouble
+ * @returns {Caller}
+ */
+function operatorCaller(cluster, signal, onTrouble) {
+  const calls = new Calls(browserHost, cluster, { signal, credentials: "same-origin" }, onTrouble);
+  return (method, path, json) =>
+    calls.call(method, path, json).catch(error => {
+      throw isRefusal(error, "unauthenticated") ? new Error("Your session has ended. Please sign in again.") : error;
+    });
+}
+
+/** @param {import("./identity.js").Identity} identity @param {Caller} call @returns {Promise<void>} */
+async function inviteIfNeeded(identity, call) {
+  const isNew = await call("GET", `clients/${identity.id}`).then(
+    () => false,
+    () => true,
+  );
+  if (isNew && (await call("GET", "settings")).enrollment === "invite") {
+    identity.invite = (await call("POST", "invites", { uses: 1, expiresInSeconds: 600 })).invite;
+  }
+}
+
 /** @param {HTMLElement} section @returns {void} */
 export function enableChecking(section) {
-  const identities = new Identities("dmcheck.organiser");
-  /** @type {import("./identity.js").Identity & { invite?: string } | undefined} */
+  const identities = new Identities(browserHost, "dmcheck.organiser");
+  const cluster = new Cluster(browserHost);
+  /** @type {import("./identity.js").Identity | undefined} */
   let identity;
   /** @type {Client | null} */
   let client = null;
@@ -41,8 +74,8 @@ export function enableChecking(section) {
     worker = null;
     isWorkerBusy = false;
     // The browser keeps its identity, which must not keep an operator's word for longer than it works.
-    if (client) fetch(`/v1/clients/${identity?.id}/vouch`, { method: "DELETE", keepalive: true }).catch(() => {});
-    client?.stop();
+    if (client) cluster.sendLast(`/v1/clients/${identity?.id}/vouch`, { method: "DELETE", credentials: "same-origin" });
+    client?.giveBack();
     client = null;
   }
 
@@ -53,10 +86,11 @@ export function enableChecking(section) {
     show(state, text);
   }
 
-  /** This section is hidden once the work has stopped. @param {Error} error @returns {void} */
+  /** This section is hidden once the work has stopped. @param {unknown} error @returns {void} */
   function fail(error) {
-    stop("failed", error.message);
-    tell(error.message);
+    const text = errorNotice(error);
+    stop("failed", text);
+    tell(text);
   }
 
   /** @param {Client} vouched @returns {void} */
@@ -73,34 +107,27 @@ export function enableChecking(section) {
 
   /** @returns {Promise<void>} */
   async function start() {
-    identity ??= await identities.takeFree();
-    if (!identity) {
-      identity = { ...newCredential(), name: "organiser" };
-      await claim(identity.id);
-    }
+    identity ??= (await identities.takeFree()) ?? (await identities.create("organiser"));
     const own = identity;
-    const isNew = await call("GET", `/v1/clients/${own.id}`).then(
-      () => false,
-      () => true,
-    );
-    if (isNew && (await call("GET", "/v1/settings")).enrollment === "invite") {
-      own.invite = (await call("POST", "/v1/invites", { body: { uses: 1, expiresInSeconds: 600 } })).invite;
-    }
-    client = new Client(own, section.dataset.bluesky, {
+    const started = new Client(browserHost, cluster, section.dataset.bluesky ?? "", own, {
       async onRegistered() {
         identities.keep(own);
-        await call("POST", `/v1/clients/${own.id}/vouch`);
-        if (client && !worker) startWorker(client);
+        await callAsOperator("POST", `clients/${own.id}/vouch`);
+        if (client === started && !worker) startWorker(started);
       },
-      onStatus: (/** @type {string} */ state, /** @type {string} */ text) => (state === "idle" && isWorkerBusy) || show(state, text),
-      onResults(/** @type {unknown} */ _, /** @type {number} */ count) {
+      onStatus: (state, notice) => show(state === "idle" && isWorkerBusy ? "working" : state, notice),
+      onResults(_, count) {
         checked += count;
         show("working");
       },
     });
+    const callAsOperator = operatorCaller(cluster, started.signal, notice => notice && show("waiting", notice));
+    client = started;
     show("working", "Starting…");
     working.set(own);
-    client.run().catch(fail);
+    inviteIfNeeded(own, callAsOperator)
+      .then(() => started.run())
+      .catch(error => client === started && fail(error));
   }
 
   /** @returns {Promise<void>} */
@@ -109,7 +136,7 @@ export function enableChecking(section) {
     isAskedToCheck.set(false);
     const earlier = working.get();
     // The page before this one may hold the lock for another moment. A copy of a working tab never gets it.
-    if (earlier && (await claim(earlier.id, 3))) identity ??= earlier;
+    if (earlier && (await identities.claim(earlier.id, 3))) identity ??= earlier;
     if (client) return;
     if (identity || isAsked) await start();
     else working.set(null);

@@ -1,7 +1,10 @@
 // Reads groups from Bluesky, and turns what was pasted into a file. A group is read by this page, never by the node.
 
 import { Bluesky, hasOptedOut, isDID, nameOf } from "./bluesky.js";
-import { fetchJSON, number } from "./common.js";
+import { fetchJSON } from "./cluster.js";
+import { number } from "./common.js";
+import { browserHost } from "./host.js";
+import { BlueskyRequests } from "./requests.js";
 import { counted, isolated } from "./words.js";
 
 /**
@@ -138,10 +141,8 @@ export class GroupReader {
 
   /** @param {string} code @returns {Promise<string[]>} */
   async #followShortLink(code) {
-    const { status, body } = await fetchJSON(
-      `${this.#shortLinks}/${encodeURIComponent(code)}`,
-      /** @type {any} */ ({ signal: this.#signal, headers: { accept: "application/json" } }),
-    );
+    const request = { signal: this.#signal, headers: { accept: "application/json" } };
+    const { status, body } = await fetchJSON(browserHost, `${this.#shortLinks}/${encodeURIComponent(code)}`, request);
     const target = status === 200 ? partsOf(String(body?.url)) : undefined;
     if (target?.host === "bsky.app" && ["start", "starter-pack"].includes(target.path[0])) return target.path;
     if ([200, 404].includes(status)) throw new GroupRefusal("This short link leads to no starter pack.");
@@ -224,8 +225,8 @@ export class GroupReader {
 
 /** @param {Setting} setting @returns {GroupReader} */
 export function groupReader({ bluesky, shortLinks, signal, say }) {
-  const platform = new Bluesky(bluesky, signal, (/** @type {string} */ _, /** @type {string} */ text) => text && say(text));
-  return new GroupReader(platform, shortLinks, signal);
+  const requests = new BlueskyRequests(browserHost, bluesky, notice => notice && say(notice));
+  return new GroupReader(new Bluesky(requests, signal), shortLinks, signal);
 }
 
 /** The groups behind the links, each once. An error names every link that fails. @param {string[]} links @param {GroupReader} reader @returns {Promise<Group[]>} */

@@ -1,9 +1,12 @@
 // The work that only a vouched volunteer gets: senders, ties and groups. `PrivateWorker.swift` does the same.
 // Who wants to write to whom is private, so the page for volunteers never loads this file.
 
-import { fetchJSON, sleep } from "./common.js";
+import { sleep } from "./common.js";
 import { GroupFailure, GroupReader, GroupRefusal, shortened } from "./group.js";
+import { browserHost } from "./host.js";
+import { errorNotice } from "./notices.js";
 import { TieReader } from "./ties.js";
+import { childOf } from "./waiting.js";
 
 /**
  * @typedef {import("./ties.js").TieLease & { id: string, kind: string, source?: string, sources?: string[] }} PrivateLease
@@ -74,7 +77,7 @@ export class PrivateWorker {
   giveBack() {
     const headers = { ...this.#client.headers, "Content-Type": "application/json" };
     for (const id of this.#leases) {
-      fetchJSON(`/v1/private-leases/${id}/results`, /** @type {any} */ ({ method: "POST", headers, body: "{}", keepalive: true }));
+      browserHost.sendLast(`/v1/private-leases/${id}/results`, { method: "POST", headers, body: "{}" });
     }
     this.#leases.clear();
   }
@@ -121,7 +124,7 @@ export class PrivateWorker {
     this.#leases.delete(lease.id);
     this.#listener.onBusy(this.#leases.size > 0);
     // The work of a lease that has ended is handed out again.
-    if (failure && failure.slug !== "lease-gone") this.#listener.onFailure(failure.message);
+    if (failure && failure.slug !== "lease-gone") this.#listener.onFailure(errorNotice(failure));
     return hasProgressed;
   }
 
@@ -140,10 +143,10 @@ export class PrivateWorker {
 
   /** Reads side by side, but reports group after group, because new rows get that order. @param {PrivateLease} lease @returns {Promise<object>} */
   async #readGroups(lease) {
-    const finished = new AbortController();
+    const finished = childOf(this.#client.signal);
     const hasMembers = lease.kind === "members";
     // If the lease cannot be renewed, the next report fails too.
-    if (hasMembers) this.#keepRenewing(lease, AbortSignal.any([finished.signal, this.#client.signal])).catch(() => {});
+    if (hasMembers) this.#keepRenewing(lease, finished.signal).catch(() => {});
     const links = lease.sources ?? [lease.source ?? ""];
     /** @type {Promise<GroupReport>[]} */
     const readings = [];

@@ -1,36 +1,8 @@
-// Looks accounts up in Bluesky's public API, within its rate limit.
-
-import { fetchJSON, sleep, stored } from "./common.js";
+// Looks accounts up in Bluesky's public API, and says what its answers mean.
 
 export const usersPerRequest = 25;
-// Bluesky allows each address about ten requests a second. Half of that is left for the volunteer's own use.
-const spacingSeconds = 0.2;
-const longestPauseSeconds = 3600;
-// With pauses that double, this is about two minutes.
-const maximumFailures = 8;
 // An account for which Bluesky fails this often, while it answers other requests, is left to other volunteers.
 const strikesPerAccount = 3;
-// Asking for this account shows whether Bluesky works. It need not exist.
-const witness = "bsky.app";
-
-// In milliseconds. All tabs share it, because they share the address.
-const nextRequestAt = stored("localStorage", "dmcheck.nextRequestAt");
-
-function pauseLeft() {
-  const seconds = (nextRequestAt.get() - Date.now()) / 1000;
-  // A longer pause means that the clock was set back.
-  return seconds <= longestPauseSeconds ? seconds : 0;
-}
-
-function pause(seconds) {
-  if (seconds > pauseLeft()) nextRequestAt.set(Date.now() + 1000 * Math.min(seconds, longestPauseSeconds));
-}
-
-/** The pause that the headers ask for; 0 if they do not, or if the browser hides them. */
-function requestedPause(headers) {
-  const untilReset = Number(headers.get("ratelimit-reset")) - Date.now() / 1000;
-  return untilReset > 0 ? untilReset + 1 : Number(headers.get("retry-after")) || 0;
-}
 
 export const isDID = id => typeof id === "string" && id.startsWith("did:") && id.length <= 128;
 
@@ -78,11 +50,13 @@ function verdictOf(refusal, actor) {
 const hasProfiles = body => Array.isArray(body.profiles);
 
 export class Bluesky {
-  // The turn of the request that has asked last.
-  #lastTurn = Promise.resolve();
+  #requests;
+  #signal;
 
-  constructor(base, signal, onStatus) {
-    Object.assign(this, { base, signal, onStatus });
+  /** @param {import("./requests.js").BlueskyRequests} requests @param {AbortSignal} signal */
+  constructor(requests, signal) {
+    this.#requests = requests;
+    this.#signal = signal;
   }
 
   /**
@@ -97,7 +71,7 @@ export class Bluesky {
   /** The same users, each with its profile, or else with the verdict that says why it has none. */
   async find(users) {
     const query = users.map(user => ["actors", actorOf(user)]);
-    const body = await this.#get("actor.getProfiles", query, hasProfiles, users.length > 1 ? 1 : strikesPerAccount);
+    const body = await this.ask("actor.getProfiles", query, hasProfiles, users.length > 1 ? 1 : strikesPerAccount);
     if (!body) {
       // One account makes the request fail. Halving finds it.
       const half = users.length >> 1;
@@ -115,7 +89,7 @@ export class Bluesky {
 
   /** Returns the profile, or else why there is none, or neither. Only this call tells why an account is missing. */
   async #lookUp(user) {
-    const body = await this.#get("actor.getProfile", { actor: actorOf(user) }, profile => profile.did, strikesPerAccount);
+    const body = await this.ask("actor.getProfile", { actor: actorOf(user) }, profile => profile.did);
     return { profile: body?.did && body, verdict: body && verdictOf(body, actorOf(user)) };
   }
 
@@ -123,52 +97,12 @@ export class Bluesky {
   async page(direction, actor, cursor, limit = 100) {
     const [method, key] = direction === "followers" ? ["graph.getFollowers", "followers"] : ["graph.getFollows", "follows"];
     const query = { actor, limit, ...cursor && { cursor } };
-    const body = await this.#get(method, query, page => Array.isArray(page[key]), strikesPerAccount);
+    const body = await this.ask(method, query, page => Array.isArray(page[key]));
     return { profiles: body?.[key], cursor: body?.cursor, verdict: body && verdictOf(body, actor) };
   }
 
-  /** Any other method's valid body, or the error body of a 400. Undefined if Bluesky keeps failing for it. */
+  /** Any method's valid body, or the error body of a 400. Undefined if Bluesky keeps failing for it. */
   ask(method, query, isValid, strikes = strikesPerAccount) {
-    return this.#get(method, query, isValid, strikes);
-  }
-
-  /**
-   * Returns a valid body, or the error body of a 400. Anything else is tried again, and never becomes a verdict.
-   * Returns undefined after `strikes` answers of 500 to this request alone.
-   */
-  async #get(method, query, isValid, strikes = Infinity) {
-    const url = `${this.base}/xrpc/app.bsky.${method}?${new URLSearchParams(query)}`;
-    for (let failures = 0, refusals = 0; ;) {
-      await (this.#lastTurn = this.#lastTurn.then(() => this.#waitForTurn()));
-      const { status, headers, body } = await fetchJSON(url, { signal: this.signal });
-      if (headers.get("ratelimit-remaining") === "0") pause(requestedPause(headers));
-      if (body && (status === 200 && isValid(body) || status === 400 && body.error)) {
-        this.onStatus("working");
-        return body;
-      }
-      if (status === 429) {
-        // A stated time that was too short once is not believed again.
-        const doubled = Math.min(10 * 2 ** refusals, 300);
-        pause(Math.max(requestedPause(headers) || doubled, refusals++ > 0 ? doubled : 0));
-      } else if (status === 500 && strikes < Infinity) {
-        await this.#get("actor.getProfiles", { actors: witness }, hasProfiles);
-        if (--strikes === 0) return undefined;
-      } else {
-        if (++failures === maximumFailures) throw new Error("This browser cannot reach Bluesky. Please try again later.");
-        this.onStatus("waiting", "Bluesky does not answer. Trying again shortly.");
-        await sleep(2 ** (failures - 1), this.signal);
-      }
-    }
-  }
-
-  async #waitForTurn() {
-    for (let seconds; (seconds = pauseLeft()) > 0;) {
-      if (seconds > 1) {
-        this.onStatus("waiting", `Bluesky asked for a pause until ${new Date(nextRequestAt.get()).toLocaleTimeString()}.`);
-      }
-      // The random part gives every tab a chance to be first.
-      await sleep(seconds + Math.random() * spacingSeconds / 20, this.signal);
-    }
-    pause(spacingSeconds);
+    return this.#requests.get({ method, query, isValid }, strikes, this.#signal);
   }
 }

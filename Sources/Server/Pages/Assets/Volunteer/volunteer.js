@@ -1,121 +1,90 @@
-// The page for volunteers: the form, the status line, and the identity of this tab.
+// The page for volunteers. It shows what its `Tab` does, and passes on what she does.
 
-import { Client, newCredential } from "./client.js";
-import { byID, chosenName, element, number, stored, watchFigures } from "./common.js";
-import { claim, Identities } from "./identity.js";
+import { byID, element, number } from "./common.js";
+import { showFigures } from "./figures.js";
+import { browserHost } from "./host.js";
+import { watchLeaving } from "./leaving.js";
+import { ScreenLock } from "./screen.js";
+import { Tab } from "./tab.js";
 
 const resultsShown = 6;
+/** @type {Record<string, string>} */
 const verdictLabels = {
-  dm: "open to messages", non_dm: "not open", nonexistent: "not found", suspended: "suspended", unknown: "unknown",
-  protected: "not public", listed: "list read", skipped: "list too long",
+  dm: "open to messages",
+  non_dm: "not open",
+  nonexistent: "not found",
+  suspended: "suspended",
+  unknown: "unknown",
+  protected: "not public",
+  listed: "list read",
+  skipped: "list too long",
 };
-const refusalTexts = {
-  "invite-required": "You need a valid invite link to take part. This one may have ended or be used up: tabs that work at the same time count separately. Please ask the organisers.",
-  "invalid-fields": "The name or the invite link is not valid. Please check both.",
-};
+const buttonLabels = { stopped: "Start checking", running: "Stop", finishing: "Keep checking" };
 
-// Session storage belongs to one tab and survives a reload.
-const storedTab = stored("sessionStorage", "dmcheck.tab");
-const identities = new Identities("dmcheck.identities");
-/** `{id, secret, name, displayName, invite, checked, isRegistered, isRunning}` */
-let tab = storedTab.get() ?? {};
-let client = null;
-let figures = null;
-let isReloading = false;
+const title = document.title;
+const nameField = /** @type {HTMLInputElement} */ (byID("name"));
+// Tablets suspend a page in the background too.
+const isPhone = matchMedia("(pointer: coarse)").matches;
+const screenLock = new ScreenLock();
 
-function update(changes) {
-  storedTab.set(Object.assign(tab, changes));
-  if (tab.isRegistered) identities.keep(tab);
-  byID("name").readOnly = Boolean(tab.isRunning);
-  byID("button").textContent = tab.isRunning ? "Stop" : "Start checking";
-  byID("button").className = tab.isRunning ? "running" : "";
-  byID("activity").hidden = !tab.checked;
-  byID("checked").textContent = number(tab.checked ?? 0);
-  document.title = `${tab.isRunning ? `${number(tab.checked)} checked` : "Volunteer"} · dmcheck`;
+/**
+ * A screen reader announces every assignment, and a translation is lost by it.
+ * @param {HTMLElement} place
+ * @param {string} text
+ * @returns {void}
+ */
+function write(place, text) {
+  if (place.dataset.text !== text) place.textContent = place.dataset.text = text;
 }
 
-function showStatus(state, text = "Checking accounts. You can leave this tab in the background.") {
-  if (state === "idle") {
-    [state, text] = figures?.remainingForBrowsers === 0
-      ? ["done", "No Bluesky accounts are left to check. Thank you! This tab goes on if more are added."]
-      : ["waiting", "No accounts are free for this tab right now. It keeps asking."];
-  }
-  byID("status").dataset.state = state;
-  // A screen reader announces every assignment.
-  if (byID("status").textContent !== text) byID("status").textContent = text;
+/** @param {import("./tab.js").Phase} phase @param {import("./tab.js").Status} status @param {number} checked @returns {void} */
+function show(phase, status, checked) {
+  const card = byID("own");
+  const before = card.dataset.phase;
+  const hadFocus = card.contains(document.activeElement);
+  card.dataset.phase = phase;
+  nameField.readOnly = phase !== "stopped";
+  write(byID("button"), buttonLabels[phase]);
+  byID("stop-now").hidden = phase !== "finishing";
+  byID("status").dataset.state = status.state;
+  write(byID("status"), status.text);
+  byID("count").hidden = phase === "stopped" && checked === 0;
+  write(byID("checked"), number(checked));
+  document.title = phase === "stopped" ? title : `${number(checked)} checked · ${title}`;
+  screenLock.keepOn(isPhone && phase !== "stopped" && status.state !== "done");
+
+  if (phase === before) return;
+  // "Stop now" takes the place of Stop, for the pointer and for the keyboard.
+  if (hadFocus && [phase, before].includes("finishing")) byID(phase === "finishing" ? "stop-now" : "button").focus();
+  // A long title may have pushed the status below the screen.
+  if (phase === "running") card.scrollIntoView({ block: "nearest" });
 }
 
-function showResults(results, accepted) {
-  update({ checked: tab.checked + accepted });
-  const rows = results.slice(0, resultsShown).map(({ screenName, outcome = "listed", verdict = outcome }) => element("li", {},
-    element("span", { className: "name" }, screenName),
-    element("span", { className: verdict === "dm" ? "tag good" : "tag" }, verdictLabels[verdict])));
+/** @param {import("./lease.js").Result[]} results @returns {void} */
+function showResults(results) {
+  const rows = results.slice(0, resultsShown).map(({ screenName, outcome = "listed", verdict = outcome }) => {
+    const tag = element("span", { className: verdict === "dm" ? "tag good" : "tag" }, verdictLabels[verdict]);
+    return element("li", {}, element("span", { className: "name" }, screenName), tag);
+  });
+  byID("activity").hidden = false;
   byID("recent").replaceChildren(...[...rows, ...byID("recent").children].slice(0, resultsShown));
 }
 
-function start() {
-  update({ isRunning: true });
-  showStatus("working", "Starting…");
-  client = new Client(tab, document.body.dataset.bluesky, {
-    onRegistered: () => update({ isRegistered: true }), onStatus: showStatus, onResults: showResults,
-  });
-  client.run().catch(error => {
-    stop();
-    if (error.slug === "identity-taken") {
-      identities.forget(tab.id);
-      update({ id: null, isRegistered: false });
-    }
-    showStatus("failed", refusalTexts[error.slug] ?? error.message);
-  });
-}
+/** The fragment is never sent to a server. Its other fields are for the command line. @returns {string | undefined} */
+const inviteInLink = () => /[#,&]invite=([\w-]+)/.exec(location.hash)?.[1];
 
-function stop() {
-  client?.stop();
-  client = null;
-  update({ isRunning: false });
-  showStatus("stopped", "Stopped. Thank you for your help.");
-}
-
-/** The fragment is never sent to a server. Its other fields are for the command line. */
-function readInvite() {
-  update({ invite: /[#,&]invite=([\w-]+)/.exec(location.hash)?.[1] || tab.invite });
-}
-
-async function restore() {
-  // A duplicated tab copies the storage. After a reload the previous page may hold the lock for another moment.
-  if (tab.id && !await claim(tab.id, 3)) tab = { invite: tab.invite };
-  const free = !tab.id && await identities.takeFree();
-  if (free) tab = { ...free, invite: tab.invite, checked: 0, isRegistered: true };
-  byID("name").value ||= tab.displayName || (tab.name ?? chosenName.get() ?? "");
-  readInvite();
-  if (tab.isRunning) start();
-}
-
-const restored = restore();
-
-byID("form").addEventListener("submit", async event => {
-  event.preventDefault();
-  await restored;
-  if (client) return stop();
-  const typed = byID("name").value.trim().replace(/^@/, "");
-  chosenName.set(typed);
-  if (!tab.isRegistered) {
-    const name = /^(\w{1,15}|[a-z0-9-]+(\.[a-z0-9-]+)+)$/i.test(typed) ? typed : "anonymous";
-    if (!tab.id || name !== tab.name) {
-      update({ ...newCredential(), name, checked: 0 });
-      claim(tab.id);
-    }
-  }
-  // The node binds a client to its screen name, so any other name is its display name.
-  const shown = typed || "anonymous";
-  update({ displayName: shown === tab.name ? "" : shown });
-  start();
+const view = { isPhone, isVisible: () => !document.hidden, show, showResults, showFigures };
+const tab = new Tab(browserHost, document.body.dataset.bluesky ?? "", view);
+/** Presses are carried out in their order, once the tab knows its identity. */
+let lastPress = tab.open(inviteInLink()).then(() => {
+  nameField.value ||= tab.name;
 });
 
-// A reload keeps the lease, because the node withholds users from the client that gave them back. A browser without
-// `pageswap` cannot tell a reload from closing. It gives the lease back and goes on with other users.
-addEventListener("pageswap", event => { isReloading = event.activation?.entry?.url === location.href; });
-addEventListener("pagehide", () => { if (!isReloading) client?.stop(); });
-addEventListener("pageshow", event => { if (event.persisted && tab.isRunning) start(); });
-addEventListener("hashchange", readInvite);
-watchFigures(latest => { figures = latest; });
+byID("form").addEventListener("submit", event => {
+  event.preventDefault();
+  lastPress = lastPress.then(() => (tab.phase === "running" ? tab.stop() : tab.start(nameField.value)));
+});
+byID("stop-now").addEventListener("click", () => tab.stop());
+addEventListener("hashchange", () => tab.noteInvite(inviteInLink()));
+addEventListener("pageshow", ({ persisted }) => persisted && tab.resume());
+watchLeaving(isForGood => tab.leave(isForGood));
