@@ -5,6 +5,7 @@ import Values
 package struct UserBatch: Sendable {
     package private(set) var body: [UInt8] = Array("screenName,accountID\n".utf8)
     package private(set) var lines: [Int] = []
+    package private(set) var usersWithoutName: Int = 0
 
     package init() {}
 
@@ -12,6 +13,7 @@ package struct UserBatch: Sendable {
         // With `@`, a name such as `total` or `null` is never taken for anything else.
         body += "@\(user.screenName.folded),\(user.accountID?.text ?? "")\n".utf8
         lines.append(line)
+        if user.screenName.isID { usersWithoutName += 1 }
     }
 
     /// Appends the users of these rows. Returns the rows that have none.

@@ -210,6 +210,8 @@ public struct DiscoveryCounts: Model {
     @Always public var running: Bool? = nil
     /// The users whose tasks `service stop` has withdrawn; `nil` from older nodes.
     @Always public var stopped: Int? = nil
+    /// `true` while the tasks of a stopped crawl are still being withdrawn.
+    public var withdrawing: Bool?
     /// The time that the waiting lists take at the recent pace, if there is one.
     public var secondsLeft: Double?
     /// A sentence on the crawl, with the command that continues it; `nil` if the service has had none.
@@ -219,6 +221,7 @@ public struct DiscoveryCounts: Model {
     package static let schemaNote =
         "underWay: unfinished lists and names of all services; leftOut: entries of this service's lists; "
         + "skippedRelations: entries of the lists over maxConnections; stopped: users whose tasks a stop has withdrawn; "
+        + "withdrawing: whether that is still going on; "
         + "status: a sentence on the crawl, if the service has had one"
     package init() {}
 }

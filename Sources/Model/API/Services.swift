@@ -47,6 +47,8 @@ package struct DiscoverUsers: APIOperation {
         access: .operator, answers: .empty("Discovery is under way; the counts show its progress"),
         problems: [.notFound, .conflict])
     @Path package var name: ServiceName = .blank
+    @Field(.range(0...Int(Int32.max)), note: "read the lists again that are older than this, from the seeds outwards")
+    package var olderThanSeconds: Int? = nil
 }
 
 package struct StopCrawl: APIOperation {
@@ -55,6 +57,8 @@ package struct StopCrawl: APIOperation {
         "End a crawl, and withdraw the waiting tasks that only it has asked for",
         access: .operator, answers: .json(200, "The service"), problems: [.notFound, .conflict])
     @Path package var name: ServiceName = .blank
+    @Field(UserSelection.typedNames, note: "these accounts are no seeds any more; nothing about them is erased")
+    package var forgetSeeds: [String]? = nil
 }
 
 extension Call {
@@ -91,9 +95,19 @@ extension Call {
         Self(StopCrawl()) { $0.$name = service }
     }
 
+    /// The same, and these accounts are no seeds any more. If one of them is no seed, nothing changes.
+    public static func stopCrawl(service: String, forgetSeeds: [String]) -> Self where Answer == Service {
+        Self(StopCrawl(forgetSeeds: forgetSeeds)) { $0.$name = service }
+    }
+
     /// Continues a service's crawl from its seeds and stored lists, as far as the present settings allow.
     public static func discoverUsers(service: String) -> Self where Answer == Done {
         Self(DiscoverUsers()) { $0.$name = service }
+    }
+
+    /// The same, but it reads a list again if that is older than this age.
+    public static func discoverUsers(service: String, olderThanSeconds: Int) -> Self where Answer == Done {
+        Self(DiscoverUsers(olderThanSeconds: olderThanSeconds)) { $0.$name = service }
     }
 }
 

@@ -15,12 +15,21 @@ package struct CrawlRuns: Hashable, Sendable, PackedRecord {
 
     package var afterStop: Int = 0
     package var afterDiscover: Int = 0
+    /// The run that began when a service that feeds this one was continued. It keeps a stopped crawl's seeds stopped.
+    package var afterFeeder: Int = 0
+    /// Set by `service discover --older-than`: a list from before this time is read again.
+    package var freshSince: Timestamp?
 
     package init() {}
 
-    package var present: Int { max(afterStop, afterDiscover) }
+    package var present: Int { max(afterStop, lastWalk) }
+    /// The last run that went over the stored lists.
+    package var lastWalk: Int { max(afterDiscover, afterFeeder) }
     /// Whether the seeds of earlier runs lead nowhere.
     package var isStopped: Bool { afterStop > afterDiscover }
+
+    /// Whether the list of a seed, or of an account that another service has found in this run, leads on.
+    package func admitsEntrance(of run: Int) -> Bool { !isStopped || run >= afterStop }
 
     package mutating func begin(_ run: Int, by order: Order) {
         switch order {
@@ -33,6 +42,8 @@ package struct CrawlRuns: Hashable, Sendable, PackedRecord {
         var runs = Self()
         runs.afterStop = try coder.next(\.afterStop)
         runs.afterDiscover = try coder.next(\.afterDiscover)
+        runs.afterFeeder = try coder.trailing { $0.afterFeeder > 0 || $0.freshSince != nil ? $0.afterFeeder : nil } ?? 0
+        runs.freshSince = try coder.trailing(\.freshSince)
         return runs
     }
 }
@@ -44,4 +55,30 @@ extension Service {
 
 extension [Service] {
     package var latestRun: Int { lazy.map(\.runs.present).max() ?? 0 }
+
+    /// The services that get tasks from the lists of `name`, directly or through others. That may include `name` itself.
+    package func fed(by name: ServiceName) -> [ServiceName] {
+        var found: [ServiceName] = []
+        var sources = [name]
+        while let next = sources.popLast() {
+            guard let source = first(where: { $0.name == next }), source.schema == .users else { continue }
+            let targets = source.discoversFor.filter { !found.contains($0) }
+            found += targets
+            sources += targets
+        }
+        return found
+    }
+
+    /// Begins a new run in every crawl that `name` feeds, because their paths may have come from its earlier run.
+    ///
+    /// - Parameter freshSince: for next month's crawl, which reads their older lists again too.
+    package mutating func continueCrawls(fedBy name: ServiceName, in run: Int, freshSince: Timestamp?) {
+        let fed = fed(by: name)
+        for index in indices where self[index].schema == .users {
+            let isOwn = self[index].name == name
+            guard isOwn || fed.contains(self[index].name) else { continue }
+            if !isOwn { self[index].runs.afterFeeder = run }
+            if let freshSince { self[index].runs.freshSince = freshSince }
+        }
+    }
 }

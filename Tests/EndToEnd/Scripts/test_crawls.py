@@ -1,4 +1,4 @@
-"""I25 with the real commands and the real volunteer: a crawl can be stopped, continued and understood."""
+"""I25 and I26 with the real commands and the real volunteer: a crawl can be stopped, continued and understood."""
 
 import contextlib
 import csv
@@ -128,20 +128,25 @@ class Steering(WithStandIn):
     def add_seed(self, name):
         return self.run_command("users", "add", "--user", name, "--ask", "followings")
 
-    def counts(self):
-        return self.node.call("GET", f"/v1/counts?service={SERVICE}")
+    def counts(self, service=SERVICE):
+        return self.node.call("GET", f"/v1/counts?service={service}")
 
     def read_lists(self, limit):
         self.run_command("work", "--checker", "bluesky", "--service", SERVICE, "--limit", str(limit))
 
-    def finish(self):
+    def finish(self, service=SERVICE):
         worker = self.spawn(built_program(), "work", "--checker", "bluesky", "--data", self.node.data, log="worker", **self.variables)
-        wait_until(lambda: not self.counts()["discovery"]["running"], "the crawl ends")
+
+        def has_ended():
+            counts = self.counts(service)
+            return not (counts["discovery"]["running"] or counts["pending"] or counts["bucketed"] or counts["leased"])
+
+        wait_until(has_ended, "the crawl ends, and the datasets are done")
         worker.terminate()
         worker.wait()
 
-    def places(self):
-        rows = rows_of(self.run_command("export", "--what", "accounts"))
+    def places(self, *options):
+        rows = rows_of(self.run_command("export", "--what", "accounts", *options))
         return {row["screenName"].removesuffix(".example"): (row["depth"], row["list"]) for row in rows}
 
     def expected_places(self, seeds, max_depth, max_connections):
@@ -210,7 +215,7 @@ class Steering(WithStandIn):
         self.set("maxDepth=1")
         seeds = self.folder / "seeds.txt"
         seeds.write_text(did("ann") + "\n")
-        self.run_command("users", "add", seeds, "--ask", "followings")
+        self.assertIn("1 row had only an id", self.run_command("users", "add", seeds, "--ask", "followings"))
         self.add_seed(did("bo"))
         self.finish()
         self.assertEqual(self.places(), self.expected_places(["ann", "bo"], 1, 1000))
@@ -223,19 +228,53 @@ class Steering(WithStandIn):
         self.assertEqual({row["screenName"]: row["verdict"] for row in answers}, {handle(name): "dm" for name in self.follows})
         self.assertEqual(json.loads(self.run_command("dataset", "add", accounts, "--json"))["accounts"], 4)
 
-    def test_next_month_reads_the_old_lists_and_the_new_accounts(self):
+    def test_a_recheck_of_older_lists_outlasts_a_stop(self):
         self.set_world({"seed": ["ann"]})
         self.add_seed(handle("seed"))
         self.finish()
         self.set_world({"seed": ["ann", "new"]})
         # The lists must be older than the second that the recheck names.
         time.sleep(1.1)
-        self.run_command("users", "recheck", "--older-than", "1s", "--service", SERVICE)
+        said = self.run_command("users", "recheck", "--older-than", "1s", "--service", SERVICE)
+        self.assertIn(f"service discover {SERVICE} --older-than", said)
         self.assertRegex(self.run_command("service", "stop", SERVICE), "(?s)still waiting +2 lists.*service pause")
         self.assertIn("was stopped, but 2 lists wait", self.counts()["discovery"]["status"])
         self.run_command("service", "discover", SERVICE)
         self.finish()
         self.assertEqual(self.readings(), {"seed": 2, "ann": 2, "new": 1})
+
+    def test_next_month_goes_from_the_seeds_that_are_not_forgotten(self):
+        self.set_world({"seed": ["ann", "old"], "wrong": ["far"]})
+        self.add_seed(handle("seed"))
+        self.add_seed(did("wrong"))
+        self.finish()
+        refused = dmcheck(
+            "service", "stop", SERVICE, "--forget-seed", handle("wrong"), "--forget-seed", handle("ann"), "--data", self.node.data)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("ann.example is no seed", refused.stderr)
+        self.assertEqual((self.counts()["discovery"]["status"], self.places()["wrong"]), ("has ended", ("0", "read")))
+
+        self.run_command("service", "stop", SERVICE, "--forget-seed", handle("wrong"))
+        self.set_world(self.follows | {"seed": ["ann", "new"]})
+        time.sleep(1.1)
+        self.assertIn("discovery continues", self.run_command("service", "discover", SERVICE, "--older-than", "1s"))
+        self.finish()
+        self.assertEqual(self.readings(), {"seed": 2, "ann": 2, "new": 1, "old": 1, "wrong": 1, "far": 1})
+        self.assertEqual({name: depth for name, (depth, _) in self.places().items() if depth}, {"seed": "0", "ann": "1", "new": "1"})
+
+    def test_a_fed_service_of_its_own_has_depths_and_no_edges_of_a_suspended_account(self):
+        self.set_world({"seed": ["ann", "gone"], "ann": ["bo", "gone"], "bo": ["rim"]})
+        self.run_command("service", "set", "space", "--schema", "users", "--platform", "bluesky", "direction=followings")
+        self.set("discoverFor=space")
+        self.add_seed(handle("seed"))
+        self.finish("space")
+        self.set_world(self.follows, taken_down={"gone"})
+        self.run_command("users", "recheck", handle("gone"), "--service", "space")
+        self.finish("space")
+        edges = rows_of(self.run_command("export", "--what", "follows", "--format", "csv"))
+        self.assertNotIn(handle("gone"), [name for edge in edges for name in edge.values()])
+        expected = {"ann": ("1", "read"), "gone": ("1", "unavailable"), "bo": ("2", "read"), "rim": ("3", "notRead")}
+        self.assertEqual(self.places("--service", "space"), expected)
 
     def test_a_list_that_only_a_dataset_lacks_does_not_limit_the_crawl(self):
         self.set_world({"seed": ["ann"], "busy": ["a", "b", "c"]})

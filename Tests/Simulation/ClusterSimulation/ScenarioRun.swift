@@ -139,6 +139,7 @@ final class ScenarioRun {
             try cluster.auditClients(clients, auditor)
             cluster.auditPlacement()
             try datasets?.auditCounts()
+            if cluster.steps.isMultiple(of: 20_000) { try cluster.auditTaskReasons() }
         }
     }
 
@@ -195,6 +196,7 @@ final class ScenarioRun {
         try cluster.auditClients(clients, auditor, isSettled: true)
         if scenario.samplesTrust { try auditTrust() } else { try auditResults() }
         try auditHistories()
+        try cluster.auditTaskReasons()
         if let datasets {
             // Silent uploads expire after a quarter of an hour. Simulating idle volunteers for so long would be slow.
             for volunteer in volunteers { volunteer.isStopped = true }

@@ -97,7 +97,7 @@ struct DiscoveryRoundTests {
             return counts.pending + counts.bucketed
         }
         try report((0..<900).map { "found\($0)" })
-        try organiser.send(RegistryCall.steerCrawl(of: walk, .stop))
+        try organiser.send(SteerCrawlCall(.stop, of: walk))
         for number in 0..<nodeCount {
             let node = nodes.cluster.nodes[(firstToFail + number) % nodeCount]
             node.crash()
@@ -106,7 +106,7 @@ struct DiscoveryRoundTests {
             try nodes.cluster.run(for: .seconds(5))
         }
         let whileStopped = try waiting()
-        try organiser.send(RegistryCall.steerCrawl(of: walk, .discover))
+        try organiser.send(SteerCrawlCall(.discover, of: walk))
         #expect([whileStopped, try waiting()] == [0, 900])
     }
 

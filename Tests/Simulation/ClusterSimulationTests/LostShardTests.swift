@@ -38,6 +38,24 @@ struct LostShardTests {
         }
     }
 
+    @Test("a crawl is stopped beside a lost shard")
+    func I23_stopBesideLostShard() throws {
+        let nodes = try ThreeNodes(seed: 1, shards: 8, spare: 5)
+        let (view, node) = try (nodes.view(at: nodes.node("n1")), nodes.node("n1"))
+        let stop = SteerCrawlCall(.stop, of: .followings)
+        let before = try nodes.answer(to: stop.by(caller), at: node).get()
+
+        // The registry keeps its majority, which is on the first three nodes.
+        let founders = Set(nodes.cluster.nodes.prefix(3).map(\.identity.node))
+        let others = view.shards.map { $0.target.filter { !founders.contains($0) } }
+        for victim in try #require(others.first { $0.count >= 2 }).prefix(2) { nodes.cluster.node(victim)?.crash() }
+        try nodes.cluster.run(for: .seconds(10))
+
+        let after = try nodes.answer(to: stop.by(caller), at: node).get()
+        #expect([before.isEverywhere, after.isEverywhere] == [true, false])
+        #expect(after.service.runs.afterStop > before.service.runs.afterStop)
+    }
+
     @Test("events reach the other shards although more are lost than deliveries may be under way")
     func I23_manyLostShards() throws {
         let nodes = try ThreeNodes(seed: 1, shards: 176, spare: 1)

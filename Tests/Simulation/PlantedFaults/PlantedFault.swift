@@ -92,6 +92,8 @@ package enum PlantedFault: String, CaseIterable, Sendable {
     case forgetReceipts
     /// A pass that is repeated takes budget again, and none is returned.
     case forgetGrants
+    /// A task stays although its last reason is gone.
+    case keepUnwantedTasks
     /// A revert covers only the client's last second.
     case revertTooLittle
     /// An undo is acknowledged and not carried out.

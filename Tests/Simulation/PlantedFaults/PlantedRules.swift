@@ -91,6 +91,8 @@ extension PlantedFault: NodeRules, ShardRules {
         try Saboteur(fault: self, machine: machine).answer(query)
     }
 
+    package var withdrawsTasksWithoutReason: Bool { self != .keepUnwantedTasks }
+
     package func mayCloseBucket(waiting: Int) -> Bool {
         self == .closeEarly || StandardShardRules().mayCloseBucket(waiting: waiting)
     }

@@ -2,6 +2,10 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 
+import enum Values.Platform
+import enum Values.Question
+import enum Values.StateVersion
+
 /// The commands of `service` that steer a crawl.
 extension ServiceCommand {
     struct Stop: AsyncParsableCommand {
@@ -15,27 +19,60 @@ extension ServiceCommand {
         @Argument(help: "The service's name.")
         var name: String
 
+        @Option(
+            help: ArgumentHelp(
+                "An account that is no seed any more; nothing about it is erased. May be repeated.",
+                valueName: "account"),
+            transform: TypedName.plain)
+        var forgetSeed: [String] = []
+
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            let service = try await cluster.answer(to: .stopCrawl(service: name))
-            guard !cluster.json else { return Terminal.output(try service.json.line) }
+            if !forgetSeed.isEmpty { try await cluster.requireTaskReasons(for: "--forget-seed") }
+            let service = try await cluster.answer(
+                to: forgetSeed.isEmpty ? .stopCrawl(service: name) : .stopCrawl(service: name, forgetSeeds: forgetSeed))
 
-            // The stop is in force, so a failure here is no error.
-            let counts: Counts? = try? await cluster.answer(to: .counts(service: name)).value
+            // The stop is in force, so a failure from here on is no error.
+            let lost =
+                (try? await cluster.answer(to: .cluster()).value.shards.filter { $0.leader == nil }.map(\.id)) ?? []
+            guard !cluster.json else {
+                Terminal.output(try service.json.line)
+                if !lost.isEmpty { Terminal.printError("dmcheck: \(notice(ofLost: lost))") }
+                return
+            }
+            let counts: Counts? = lost.isEmpty ? try? await cluster.answer(to: .counts(service: name)).value : nil
             if let counts, counts.discovery?.status == nil { return Terminal.output("\(name) has had no crawl") }
+
             Terminal.output(
                 "the crawl of \(name) is stopped; to continue it, run \(cluster.advice("service discover \(name)"))")
-            guard let counts else { return }
-            var facts = [(name: "withdrawn", value: Wording.count(counts.discovery?.stopped ?? 0, "account"))]
+            if !forgetSeed.isEmpty { Terminal.output("no seed any more: \(forgetSeed.joined(separator: ", "))") }
+            if !lost.isEmpty { Terminal.output(notice(ofLost: lost)) }
+            if let counts { Terminal.output(outcome(counts)) }
+        }
+
+        private func notice(ofLost shards: [String]) -> String {
+            let list = shards.joined(separator: ", ")
+            return shards.count == 1
+                ? "the stop holds, but shard \(list) has no leader; it withdraws its tasks when it is back"
+                : "the stop holds, but shards \(list) have no leader; they withdraw their tasks when they are back"
+        }
+
+        private func outcome(_ counts: Counts) -> String {
+            let withdrawn = Wording.count(counts.discovery?.stopped ?? 0, "account")
+            guard counts.discovery?.withdrawing != true else {
+                return
+                    "\(withdrawn) withdrawn so far, and the others follow; see \(cluster.advice("counts --service \(name)"))"
+            }
+
+            var facts = [(name: "withdrawn", value: withdrawn)]
             if counts.leased > 0 { facts.append(("being read", Wording.count(counts.leased, "list"))) }
-            let waiting: Int = counts.pending + counts.bucketed
-            if waiting > 0 { facts.append(("still waiting", Wording.count(waiting, "list"))) }
-            Terminal.output(TextTable.facts(facts))
-            guard waiting > 0 else { return }
-            Terminal.output(
-                "those are seeds, rechecks or a dataset's; to hold them back too, run \(cluster.advice("service pause \(name)"))"
-            )
+            let waiting = counts.pending + counts.bucketed
+            guard waiting > 0 else { return TextTable.facts(facts) }
+            facts.append(("still waiting", Wording.count(waiting, "list")))
+            return TextTable.facts(facts)
+                + "\nthose are seeds, rechecks, a dataset's or another crawl's; to hold them back too, run "
+                + cluster.advice("service pause \(name)")
         }
     }
 
@@ -43,17 +80,27 @@ extension ServiceCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             commandName: "discover", abstract: "Continue a crawl, as far as its settings now allow.",
             discussion: """
-                Run it after you raise maxDepth, dailyBudget or maxConnections, after you change discoverFor, after a stop, or \
-                on the next day. It starts from all seeds, and uses the stored lists instead of reading them again.
+                Run it after you change maxDepth, dailyBudget, maxConnections or discoverFor, after a stop, or on the next \
+                day. It starts from all seeds, uses the stored lists instead of reading them again, and withdraws what waits \
+                beyond a lower limit. With --older-than it is next month's crawl.
                 """)
 
         @Argument(help: "The service's name.")
         var name: String
 
+        @Option(help: ArgumentHelp("Read a list again if it is older than this: 12h, 20d.", valueName: "age"))
+        var olderThan: LengthOfTime?
+
         @OptionGroup var cluster: ClusterOptions
 
+        private var order: Call<Done> {
+            olderThan.map { .discoverUsers(service: name, olderThanSeconds: $0.seconds) }
+                ?? .discoverUsers(service: name)
+        }
+
         func run() async throws {
-            guard !cluster.json else { return try await cluster.perform(.discoverUsers(service: name), "") }
+            if olderThan != nil { try await cluster.requireTaskReasons(for: "--older-than") }
+            guard !cluster.json else { return try await cluster.perform(order, "") }
             Terminal.output(try await cluster.connected(discover))
         }
 
@@ -64,7 +111,7 @@ extension ServiceCommand {
             let existing = try await client.usableServices()
             let targets = service.discoversFor.filter(existing.contains)
             let tasksBefore = try await tasks(of: targets, client)
-            _ = try await client.send(.discoverUsers(service: name))
+            _ = try await client.send(order)
 
             // The node waits a few seconds with counts that would show no work while discovery is busy.
             let discovery = try await client.send(.counts(service: name)).discovery
@@ -91,7 +138,15 @@ extension ServiceCommand {
     }
 }
 
-/// What the owner of a crawl must know after `service set`. The change is made, so a call that fails here is no error.
+extension ClusterOptions {
+    /// An earlier release ignores the body of a call that steers a crawl, and would answer as if it had obeyed.
+    fileprivate func requireTaskReasons(for option: String) async throws {
+        guard try await answer(to: .cluster()).value.stateVersion < StateVersion.taskReasons else { return }
+        throw CommandFailure("\(option) needs release 0.10.0 on every node; finish the upgrade first")
+    }
+}
+
+/// What the owner of a crawl must know after another command. That command has done its work, so a call that fails here is no error.
 struct CrawlWarnings {
     let cluster: ClusterOptions
 
@@ -99,10 +154,43 @@ struct CrawlWarnings {
         var warnings = change.settings["discoverFor"] == nil ? [] : await unknownTargets(of: service)
         if let before, service.maxDepth < before.maxDepth, await haveFoundAccountsToWait(in: service) {
             warnings.append(
-                "the accounts that were found already are still read, whatever their depth; to end the crawl, run "
+                "the accounts that were found already are still read, whatever their depth; to withdraw those beyond the "
+                    + "limit, run \(cluster.advice("service discover \(service.name)")); to end the crawl, run "
                     + cluster.advice("service stop \(service.name)"))
         }
         return warnings
+    }
+
+    /// After `users recheck --older-than`.
+    func aboutRecheck(service: String?, ask: String?) async -> [String] {
+        var warnings: [String] = []
+        for name in await listServices(service: service, ask: ask) {
+            guard (try? await cluster.answer(to: .counts(service: name)).value)?.discovery?.status != nil else {
+                continue
+            }
+            warnings.append(
+                "this reads every older list of \(name), and a stop does not withdraw it; to read only where the seeds "
+                    + "lead now, use \(cluster.advice("service discover \(name) --older-than AGE"))")
+        }
+        return warnings
+    }
+
+    /// After `users add` of rows that have only an id. A list finds a user by its name, so it misses such a seed.
+    func aboutSeedsWithoutName(_ count: Int, service: String?, ask: String?) async -> [String] {
+        guard count > 0, await !listServices(service: service, ask: ask).isEmpty else { return [] }
+        return [
+            "\(Wording.count(count, "row")) had only an id; if a list names such a seed, its own list is read a second "
+                + "time, so give the names too where you have them"
+        ]
+    }
+
+    /// The services that read lists, among those that a command's `--service` or `--ask` means.
+    private func listServices(service: String?, ask: String?) async -> [String] {
+        if let service {
+            return (try? await cluster.answer(to: .service(service)).value.schema) == "users" ? [service] : []
+        }
+        let questions = ask.flatMap(Question.list)?.filter { $0 != .dm } ?? []
+        return questions.flatMap { question in Platform.allCases.map { question.service(on: $0).text } }
     }
 
     private func unknownTargets(of service: Service) async -> [String] {

@@ -14,6 +14,8 @@ struct UserUpload: Sendable {
     private(set) var layout: TableLayout?
     /// Whether the node is of a release in which a mark without a service is for X only.
     private(set) var isNodeOlder: Bool = false
+    /// The rows that had only an id.
+    private(set) var usersWithoutName: Int = 0
 
     private let client: ClusterClient
     private let call: CheckClient.Call<ImportOutcome>
@@ -93,6 +95,7 @@ struct UserUpload: Sendable {
             }
         }
         sending = (batch.lines, task)
+        usersWithoutName += batch.usersWithoutName
         batch = UserBatch()
     }
 

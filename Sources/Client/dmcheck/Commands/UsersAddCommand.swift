@@ -96,6 +96,9 @@ struct UsersAddCommand: AsyncParsableCommand {
         }
         Terminal.output(cluster.json ? try upload.outcome.line : text(upload, isMarking: marking != nil))
         try upload.outcome.requireUsers()
+        let warnings = await CrawlWarnings(cluster: cluster).aboutSeedsWithoutName(
+            upload.usersWithoutName, service: lane.service, ask: questions.ask)
+        for warning in warnings { Terminal.printError("dmcheck: \(warning)") }
         if wereAllChecked(upload.outcome) {
             let question =
                 lane.service.map { " --service \($0)" } ?? questions.ask.map { " --ask \($0.shellWord)" } ?? ""
@@ -104,7 +107,8 @@ struct UsersAddCommand: AsyncParsableCommand {
                 "every account was checked before, so nothing will happen; to check again what is older than 20 days, run "
                 + cluster.advice("users recheck --older-than 20d\(question)")
                 + (mayCrawl
-                    ? "; to continue a crawl under higher limits, run \(cluster.advice("service discover NAME"))" : "")
+                    ? "; to continue a crawl, run \(cluster.advice("service discover NAME")), and for next month's add --older-than 20d"
+                    : "")
             if cluster.json { Terminal.printError("dmcheck: \(notice)") } else { Terminal.output(notice) }
         }
     }

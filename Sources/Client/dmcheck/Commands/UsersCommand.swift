@@ -94,6 +94,12 @@ struct UsersCommand: AsyncParsableCommand {
             }
         }
 
+        private func warnOfCrawls() async {
+            guard olderThan != nil else { return }
+            let warnings = await CrawlWarnings(cluster: cluster).aboutRecheck(service: lane.service, ask: questions.ask)
+            for warning in warnings { Terminal.printError("dmcheck: \(warning)") }
+        }
+
         func run() async throws {
             let wording = try await RecheckWording(
                 names: names, ask: questions.ask, service: lane.service, cluster: cluster)
@@ -107,6 +113,7 @@ struct UsersCommand: AsyncParsableCommand {
                         + outcome.unknown.map { ("unknown", $0) } + unsuitable)
             }
             for note in wording.notes { Terminal.printError("dmcheck: \(note)") }
+            await warnOfCrawls()
         }
     }
 

@@ -72,7 +72,10 @@ package struct CountsCall: OperatorCall {
 }
 
 extension ShardCounts {
-    fileprivate var hasWork: Bool { pending + bucketed + leased > 0 }
+    /// A service that another one feeds is not finished while that one's lists wait.
+    fileprivate var hasWork: Bool {
+        pending + bucketed + leased + (discovery?.crawl?.reasons?.waitingInFeeders ?? 0) > 0
+    }
 
     /// The counts without what an import or a crawl for another service changes.
     fileprivate var ownPart: ShardCounts {

@@ -35,12 +35,6 @@ package struct RegistryCall<Answer: Sendable>: OperatorCall {
         }
     }
 
-    package static func steerCrawl(of name: ServiceName, _ order: CrawlRuns.Order) -> Self where Answer == Service {
-        Self(.steerCrawl(name, order)) { outcome, _ in
-            if case .service(let service, _) = outcome { service } else { nil }
-        }
-    }
-
     package static func changeSettings(_ change: SettingsChange) -> Self where Answer == ClusterSettings {
         Self(.patchSettings(change)) { outcome, registry in outcome == .done ? registry.settings : nil }
     }
@@ -144,7 +138,8 @@ extension RegistryCommand {
         case .patchSettings(let change): Needs(version: change.stateVersion)
         case .revokeInvite, .spendTicket: Needs(version: StateVersion.console)
         case .joinBySecret, .noteBackup: Needs(version: StateVersion.clusterSecret)
-        case .steerCrawl: Needs(version: StateVersion.discoveryPasses)
+        case .steerCrawl(_, _, nil): Needs(version: StateVersion.discoveryPasses)
+        case .steerCrawl: Needs(version: StateVersion.taskReasons)
         case .noteEra: Needs(version: StateVersion.eras)
         case .found, .setServiceState, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState,
             .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey,

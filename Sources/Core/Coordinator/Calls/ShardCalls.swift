@@ -166,6 +166,12 @@ extension QueryCall {
         Self(.user(name, asOf: nil), of: .user(name)) { if case .user(let record) = $0 { record } else { nil } }
     }
 
+    package static func isSeed(_ key: ScreenName, of service: ServiceName) -> Self where Answer == Bool {
+        Self(.account(.seed(key, service)), of: .user(key)) {
+            if case .account(let matches) = $0 { !matches.keys.isEmpty } else { nil }
+        }
+    }
+
     package static func revert(_ id: RevertID) -> Self where Answer == RevertRecord {
         Self(.audit(.revert(id)), of: .revert(id)) { if case .audit(.revert(let record)) = $0 { record } else { nil } }
     }

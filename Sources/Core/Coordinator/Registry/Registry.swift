@@ -117,7 +117,7 @@ package struct Registry: Hashable, Sendable {
         case .found: return .done
         case .putService(let name, let change): return put(name, change)
         case .setServiceState(let name, let state): return set(name, state)
-        case .steerCrawl(let name, let order): return steerCrawl(of: name, order)
+        case .steerCrawl(let name, let order, let time): return steerCrawl(of: name, order, freshSince: time)
         case .putSettings(let settings): return put(settings)
         case .createInvite(let digest, let uses, let expiresAt, let vouches):
             return create(Invite(digest: digest, uses: uses, expiresAt: expiresAt, clients: [], vouches: vouches))
@@ -230,11 +230,16 @@ package struct Registry: Hashable, Sendable {
         return .service(services[position], created: false)
     }
 
-    private mutating func steerCrawl(of name: ServiceName, _ order: CrawlRuns.Order) -> RegistryOutcome {
+    private mutating func steerCrawl(of name: ServiceName, _ order: CrawlRuns.Order, freshSince: Timestamp?)
+        -> RegistryOutcome
+    {
         guard let position = services.firstIndex(where: { $0.name == name }) else { return .refused(.unknownService) }
         guard services[position].schema == .users else { return .refused(.noCrawl) }
         let run = services.latestRun + 1
         services[position].runs.begin(run, by: order)
+        if order == .discover, stateVersion >= StateVersion.taskReasons {
+            services.continueCrawls(fedBy: name, in: run, freshSince: freshSince)
+        }
         changed(configuration: true)
         return .service(services[position], created: false)
     }

@@ -12,8 +12,8 @@ package enum RegistryCommand: Hashable, Sendable {
     /// Creates the service or changes the settings named.
     case putService(ServiceName, ServiceChange)
     case setServiceState(ServiceName, Service.State)
-    /// Begins a new run of the service's crawl.
-    case steerCrawl(ServiceName, CrawlRuns.Order)
+    /// Begins a new run of the service's crawl. With `freshSince`, it reads the lists from before that time again.
+    case steerCrawl(ServiceName, CrawlRuns.Order, freshSince: Timestamp? = nil)
     case putSettings(ClusterSettings)
     case createInvite(digest: [UInt8], uses: Int, expiresAt: Timestamp, vouches: Bool = false)
     /// Counts a use of the invite by the client, once.
@@ -75,7 +75,7 @@ extension RegistryCommand: Numbered {
                 $0.put(change)
             }
         case .setServiceState(let name, let state): writer.message(Tag.setServiceState, name, state)
-        case .steerCrawl(let name, let order): writer.message(Tag.steerCrawl, name, order)
+        case .steerCrawl(let name, let order, let freshSince): writer.message(Tag.steerCrawl, name, order, freshSince)
         case .putSettings(let settings): writer.value(Tag.putSettings, ClusterSettings.Stored(settings))
         case .createInvite(let digest, let uses, let expiry, let vouches):
             writer.value(
@@ -113,7 +113,7 @@ extension RegistryCommand: Numbered {
         case .found: self = try .found(payload.value())
         case .putService: self = try .putService(payload.field(1), payload.value())
         case .setServiceState: self = try .setServiceState(payload.field(1), payload.field(2))
-        case .steerCrawl: self = try .steerCrawl(payload.field(1), payload.field(2))
+        case .steerCrawl: self = try .steerCrawl(payload.field(1), payload.field(2), freshSince: payload.field(3))
         case .putSettings: self = try .putSettings(payload.value(ClusterSettings.Stored.self).settings)
         case .createInvite:
             let invite = try payload.value(Registry.Invite.self)

@@ -25,6 +25,10 @@ struct AccountReader: UsesUsers, UsesGraph, UsesIdentities {
             else { break }
             try describe(user, in: &matches)
         case .listed(let name): matches.mention = try lastListedAccount(of: name)
+        case .seed(let key, let service):
+            if let user = try users.find(key), try CrawlSteering(stores: stores).isSeed(user, in: service) {
+                matches.keys = [key]
+            }
         }
         return matches
     }

@@ -2,7 +2,9 @@ import ShardMessages
 import Values
 
 /// Updates a user's id and its `renamed` mark from what its checks have found.
-struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservations, UsesDatasets, UsesIdentities {
+struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservations, UsesDatasets, UsesGraph,
+    UsesIdentities
+{
     let stores: Stores
 
     private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
@@ -15,7 +17,10 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
     func take(_ observed: NameObservation, of user: UserRow) throws {
         guard !user.past.doubtedLeases.contains(observed.lease) else { return try recheckDoubted(user) }
         var user: UserRow = user
-        if user.account == nil, let id = observed.account { try setAccount(id, of: &user, isFound: true) }
+        if user.account == nil, let id = observed.account {
+            try setAccount(id, of: &user, isFound: true)
+            try endDoubts(of: &user)
+        }
         try identities.recordCheck(of: user, foundAs: user.name(for: observed.name))
         if user.marks.contains(.unboundRows) {
             // An older client does not say under which name it has found an account.
@@ -44,6 +49,7 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
             }
             if user.account == nil, let id = try nameObservations.foundID(of: user) {
                 try setAccount(id, of: &user, isFound: true)
+                try endDoubts(of: &user)
             }
         }
         try identities.setName(currentName.lastName(of: user)?.found ?? user.ownName, of: user)
@@ -72,8 +78,31 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
         try users.saveNameAndPast(of: &user)
         guard user.account == nil else { return }
         try setAccount(id, of: &user, isFound: true)
+        try endDoubts(of: &user)
         try users.mark(user.uid, .foundID, false)
         try users.mark(user.uid, .listedID)
+    }
+
+    /// Lets the doubted results count again if the user has got back the id that their leases contained. That is so unless
+    /// a list or a check has ever given another.
+    private func endDoubts(of user: inout UserRow) throws {
+        guard context.version.includes(.taskReasons), !user.past.doubtedLeases.isEmpty, let id = user.account else {
+            return
+        }
+        let found = try observations.observedTasks(upTo: user.last).flatMap(\.observations).compactMap(\.row.account)
+        guard user.past.withdrawnID ?? id == id, found.allSatisfy({ $0 == id }) else { return }
+
+        user.past.doubtedLeases = 0..<0
+        try users.saveNameAndPast(of: &user)
+        identities.noteRedecision(of: user.uid)
+        try reviewChecks(of: user)
+    }
+
+    /// For a user of whose results others count from now on.
+    private func reviewChecks(of user: UserRow) throws {
+        for service in queues.services where try tasks.latest(of: user, service: service) != nil {
+            graph.review(.result, of: graph.ownerID(user.uid, service))
+        }
     }
 
     /// The number of the last lease whose client found the id by the user's name.
@@ -102,6 +131,7 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
             try setAccount(nil, of: &user)
         }
         try recheckDoubted(user)
+        try reviewChecks(of: user)
     }
 
     private func recheckDoubted(_ user: UserRow) throws {
@@ -114,7 +144,7 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
             guard sources.contains(where: { current.past.doubtedLeases.contains($0.leaseNumber) }),
                 context.refusal(for: marking) == nil
             else { continue }
-            _ = try marker.recheck(current, marking, queues.queue(marking))
+            try marker.repeatCheck(of: current, marking, origin: .need)
         }
     }
 }

@@ -151,7 +151,7 @@ final class BucketCache {
 /// - 0x1F: reopened by a revert while the bucket is leased; waits for the next lease.
 /// - 0x20: moved. 0x21: deleted.
 /// - 0x22 plus the raw value of a ``TaskFailure``: failed.
-/// - 0x3F: withdrawn, because only reverted lists have brought the user.
+/// - 0x3F: withdrawn, because no reason for the task is left.
 ///
 /// The two high bits, ``reported`` and ``raised``, describe a waiting position under the current lease.
 struct PositionOutcome: Equatable {

@@ -59,6 +59,6 @@ struct BucketBuilder {
         users.append(BucketUsers.Entry(uid: uid, user: user))
         bucket.outcomes.append(outcome.byte)
         if user?.screenName.isID == true { bucket.needsID = true }
-        return try store.tasks.append(uid: uid, to: bucket.queue, previous: previous)
+        return try store.tasks.append(uid: uid, to: bucket.queue, previous: previous, origin: nil)
     }
 }

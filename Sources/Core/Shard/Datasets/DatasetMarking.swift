@@ -264,16 +264,14 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
         var effect: Effect = .kept
         for question in part.questions {
             let findings: Findings = try observations.findings(of: user, on: question)
-            if context.version.includes(.jobs), firstTime.contains(question),
-                [.pending, .bucketed, .leased].contains(findings.state),
-                !user.marks.contains(.leftBehind(question)),
-                try needs.parts(asking: question, about: user).allSatisfy({ $0.id == part.id })
-            {
-                // No dataset has created this task, so it must stay when this dataset is deleted.
-                try users.mark(user.uid, .ordered(question))
+            if firstTime.contains(question) {
+                try OldLogUnwantedTasks(stores: stores).noteFirstQuestion(
+                    question, about: user, with: findings, in: part)
             }
             let isOld: Bool = findings.decision.flatMap { last in moment.map { last.at <= $0 } } ?? false
             guard try isOld || needs.reasonToAsk(question, about: user, with: findings, in: part) != nil else {
+                // The task may be from earlier terms.
+                if findings.state.isWaiting { try TaskReview(stores: stores).note(question, about: user.uid) }
                 continue
             }
             effect = min(effect, try queue(question, about: &user, with: findings, lane: lane))
@@ -286,15 +284,20 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
     {
         guard let service = needs.service(for: question, about: user), service.state != .revoked else { return .kept }
         let marking = Marking(service: service.name, lane: lane)
-        let isNew: Bool = try marker.recheck(user, marking, queues.queue(marking))
-        if findings.state == .unmarked, service.schema == .users,
-            findings.decision == nil || !context.version.includes(.jobs)
-        {
+        let isNew: Bool = try marker.recheck(user, marking, queues.queue(marking), origin: .need)
+        if oldLogResetsDepth(after: findings), service.schema == .users {
             try graph.lists.add(graph.ownerID(user.uid, service.name), depth: ListOwner.outsideCrawl)
         }
         let outdated: UserMarks = isNew ? [.ordered(question), .leftBehind(question)] : .leftBehind(question)
         if !user.marks.isDisjoint(with: outdated) { try users.mark(user.uid, outdated, false) }
         user = try users.find(uid: user.uid) ?? user
         return isNew ? .requeued : .running
+    }
+
+    // MARK: Old logs
+
+    private func oldLogResetsDepth(after findings: Findings) -> Bool {
+        guard findings.state == .unmarked, !context.version.includes(.taskReasons) else { return false }
+        return findings.decision == nil || !context.version.includes(.jobs)
     }
 }

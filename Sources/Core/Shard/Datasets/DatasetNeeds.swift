@@ -8,7 +8,7 @@ import Values
 ///
 /// One rule serves adding, rechecking, schedules and withdrawing: a dataset *wants* a question asked until the user has
 /// an answer that meets the dataset's terms.
-struct DatasetNeeds: UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
+struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
     let stores: Stores
 
     private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
@@ -97,6 +97,18 @@ struct DatasetNeeds: UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
             .filter { $0.questions.contains(question) }
     }
 
+    /// `nil` if the user has no task for the question, or one from before state version 15.
+    func storedOrigin(of question: Question, about user: UserRow) throws -> TaskOrigin? {
+        guard context.version.includes(.taskReasons), let service = service(for: question, about: user) else {
+            return nil
+        }
+        return try tasks.latest(of: user, service: service.name).flatMap(tasks.origin)
+    }
+
+    private func isOrdered(_ question: Question, about user: UserRow) throws -> Bool {
+        try storedOrigin(of: question, about: user).map { $0 == .order } ?? user.marks.contains(.ordered(question))
+    }
+
     /// The limit for a user's list: the highest that any of its datasets, or a crawl, allows. So one dataset's limit
     /// never skips a list that another needs. `nil` if only the service's limit applies.
     func maxConnections(for user: UserRow, in service: Service) throws -> Int? {
@@ -160,10 +172,9 @@ struct DatasetNeeds: UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
         for (question, findings) in read {
             // If an earlier answer is fresh enough, this dataset does not wait for a check that another dataset has
             // started.
-            let isOrdered: Bool =
-                user.marks.contains(.ordered(question)) && ![.failed, .unmarked].contains(findings.state)
             if findings.state != .done,
-                try isOrdered || reasonToAsk(question, about: user, with: findings, in: part) != nil
+                try reasonToAsk(question, about: user, with: findings, in: part) != nil
+                    || findings.state.isWaiting && isOrdered(question, about: user)
             {
                 if findings.state == .failed {
                     standing.noteFailure(of: question, inDetail: context.version.includes(.jobs))

@@ -142,6 +142,9 @@ struct DatasetTables {
         try sql.first("SELECT id, record FROM dataset_parts WHERE id = ?", id, read: Self.part)
     }
 
+    /// Erased ones count too.
+    func hasAnyPart() throws -> Bool { try sql.exists("SELECT 1 FROM dataset_parts") }
+
     func parts(includingErased: Bool) throws -> [DatasetPart] {
         try sql.all(
             "SELECT id, record FROM dataset_parts WHERE erased <= ? ORDER BY id", includingErased, read: Self.part)

@@ -26,13 +26,17 @@ final class Datasets {
     private var changedParts: Set<DatasetID> = []
     private var changedUsers: Set<Int64> = []
     private var changedTasks: [TaskKey] = []
-    /// Tasks that ``UnwantedTasks`` may withdraw: those of users that left a dataset, and those that came back from a
-    /// lease unfinished.
+    /// Tasks that may have lost their reason: those of users that left a dataset, and in old logs those that came back
+    /// from a lease unfinished.
     private var leftBehind: (left: [(uid: Int64, question: Question)], returned: [TaskKey]) = ([], [])
+    /// The users that left a dataset without terms. Nothing tells whether their old tasks were for it, so those stay.
+    private var leftWithoutTerms: [Int64] = []
     /// The users whose answers may no longer meet a dataset's terms, although none of their tasks has changed.
     private var doubted: Set<Int64> = []
-    /// Whether a task has ever become unwanted while it was leased. Only then must ending leases be examined.
-    private var watchesLeases: Bool
+    /// Whether a task has become unwanted while it was leased, before state version 15.
+    private(set) var watchesLeases: Bool
+    /// Whether the shard has ever had a dataset.
+    private(set) var wasEverUsed: Bool
     /// Whether ``NewUserAdoption`` is used. Only a test turns it off.
     var adoptsNewUsersDirectly: Bool = true
 
@@ -50,6 +54,7 @@ final class Datasets {
         filed = FiledContacts(sql: sql, channels: channels)
         watchesLeases = try context.load("leftLeases") ?? false
         parts = Dictionary(uniqueKeysWithValues: try tables.parts(includingErased: false).map { ($0.id, $0) })
+        wasEverUsed = try tables.hasAnyPart()
     }
 
     /// Whether the shard has any dataset. If not, the bookkeeping for datasets is skipped.
@@ -78,6 +83,7 @@ final class Datasets {
     func save(_ part: DatasetPart) {
         parts[part.id] = part
         changedParts.insert(part.id)
+        wasEverUsed = true
     }
 
     func store(_ rows: [DatasetRow], in id: DatasetID) throws -> DatasetStep {
@@ -189,6 +195,16 @@ final class Datasets {
 
     func noteDoubt(about uid: Int64) { if isInUse, context.version.includes(.jobs) { doubted.insert(uid) } }
 
+    /// The users whose lists a dataset asks for, and whose tasks or results have changed in this log entry.
+    func changedListAccounts(in tasks: TaskStore) throws -> [(uid: Int64, question: Question)] {
+        guard liveParts.contains(where: { $0.questions != [.dm] }) else { return [] }
+        let uids = try changedUsers.union(changedTasks.compactMap { try tasks.table.task($0)?.uid })
+        return try uids.sorted().flatMap { uid in
+            try tables.accounts(of: uid).flatMap { unlessDropped($0.dataset)?.questions ?? [] }
+                .filter { $0 != .dm }.map { (uid, $0) }
+        }
+    }
+
     func takeDoubted() -> [Int64] { exchange(&doubted, with: []).sorted() }
 
     /// Counts the changed users again, and writes the changed parts.
@@ -259,21 +275,13 @@ final class Datasets {
 
     // MARK: Who has asked for a task
 
-    /// Notes that an operator or a crawl has asked for the user's task, which must then outlive its datasets.
-    func noteOrder(for user: UserRow, in service: ServiceName) throws {
-        guard context.version.includes(.jobs), isInUse || watchesLeases,
-            let question = context.service(service).flatMap({ Question(answeredBy: $0) }),
-            try user.marks.contains(.leftBehind(question)) || !tables.accounts(of: user.uid).isEmpty
-        else { return }
-        try users.mark(user.uid, .ordered(question))
-        noteChange(ofUser: user.uid)
-    }
-
-    /// Notes that a user has left a dataset, so that its tasks may be withdrawn. A dataset without terms withdraws
-    /// none.
+    /// Notes that a user has left a dataset, so that its tasks may be withdrawn.
     func noteLeaving(_ uid: Int64, _ part: DatasetPart) {
         leftBehind.left += (part.terms?.questions ?? []).map { (uid, $0) }
+        if part.terms == nil, context.version.includes(.taskReasons) { leftWithoutTerms.append(uid) }
     }
+
+    func takeLeftWithoutTerms() -> [Int64] { exchange(&leftWithoutTerms, with: []) }
 
     func watchEndingLeases() throws {
         guard !watchesLeases else { return }
@@ -385,7 +393,7 @@ final class Datasets {
 
     /// Erases what a dataset keeps about a user, apart from its rows.
     private func forget(_ uid: Int64, in part: DatasetPart) throws {
-        if part.terms != nil, try tables.contains(uid, in: part.id) { noteLeaving(uid, part) }
+        if try tables.contains(uid, in: part.id) { noteLeaving(uid, part) }
         try tables.deleteAccounts(of: uid, in: part.id)
         try setFigures(AccountFigures(), of: uid, in: part.id)
         try eraseUnwantedProfile(of: uid)

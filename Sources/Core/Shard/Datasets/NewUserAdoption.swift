@@ -11,6 +11,7 @@ struct NewUserAdoption: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
         /// One for each question.
         var tasks: [(queue: Int, service: ServiceName, isList: Bool)] = []
         var standing: Standing
+        var marks: UserMarks = []
     }
 
     let stores: Stores
@@ -43,14 +44,17 @@ struct NewUserAdoption: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
         guard try users.tombstones.generation(of: user.screenName) == 0,
             try hooks.allowsAdding(user, hasTombstone: false, returned: &returned), returned.isEmpty,
             try users.add(
-                user, last: TaskKey(queue: newest, number: queues[newest].next), generation: 1, wasDeleted: false)
+                user, last: TaskKey(queue: newest, number: queues[newest].next), generation: 1, wasDeleted: false,
+                marks: plan.marks)
         else { return false }
 
         var previous: TaskKey?
         for (queue, service, isList) in plan.tasks {
-            previous = try tasks.append(uid: uid, to: queue, previous: previous)
+            previous = try tasks.append(uid: uid, to: queue, previous: previous, origin: .need)
             queues.move(1, from: .unmarked, to: .pending, in: service)
-            if isList { try graph.lists.add(graph.ownerID(uid, service), depth: ListOwner.outsideCrawl) }
+            guard isList else { continue }
+            try graph.lists.addOutsideCrawl(graph.ownerID(uid, service))
+            if !plan.marks.isEmpty { queues.countOnlyForDatasets(1, in: service) }
         }
         try datasets.addCounted(
             DatasetAccount(uid: uid, dataset: part.id, firstRow: row.number, standing: plan.standing), to: &part)
@@ -67,6 +71,9 @@ struct NewUserAdoption: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
             else { return nil }
             plan.tasks.append((queue, service.name, service.schema == .users))
             plan.standing.noteWait(for: question, isUndecided: false)
+            if service.schema == .users, context.version.includes(.taskReasons) {
+                plan.marks.insert(.onlyForDatasets(question))
+            }
         }
         plans.append((platform, plan))
         return plan

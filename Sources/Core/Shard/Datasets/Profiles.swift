@@ -85,7 +85,9 @@ struct ProfileKeeping: UsesUsers, UsesObservations, UsesDatasets, UsesIdentities
 
     /// Whether a check since that time has found the account gone or opted out. For aliases, only an opt-out counts.
     func hasLeft(_ user: UserRow, since time: Timestamp) throws -> Bool {
-        try Question.allCases.contains { question in
+        let others = try AnswerReader(stores: stores).checksOfOtherServices(of: user)
+        if others.contains(where: { $0.at >= time && !$0.row.showsProfile }) { return true }
+        return try Question.allCases.contains { question in
             let own: Observation? = try observations.findings(of: user, on: question).decision
             return try own.map { $0.at >= time && !$0.row.showsProfile } == true
                 || identities.aliasAnswer(about: user, to: question, after: time)?.flags.contains(.optedOut) == true

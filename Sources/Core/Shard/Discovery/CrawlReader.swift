@@ -12,13 +12,15 @@ struct CrawlReader: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservatio
     func counts(of service: ServiceName) throws -> DiscoveryCounts? {
         guard graph.isInUse else { return nil }
         var counts = try graph.ledger.totals(of: service)
-        let unattributed = graph.jobs.stopCount + graph.ledger.flow.inFlight
+        let unattributed = graph.jobs.runCount + graph.ledger.flow.inFlight
         counts.underWay = unattributed + graph.jobs.discoveryCount + graph.passes.listsInBatch
         guard context.version.includes(.discoveryPasses) else { return counts }
 
         var crawl = counts.crawl ?? CrawlCounts()
-        let feeders = graph.listServices.filter { $0 == service || context.discoveryTargets(of: $0).contains(service) }
-        crawl.underWay = feeders.reduce(unattributed) { $0 + underWay(in: $1) }
+        let feeders = context.feeders[service] ?? []
+        let busy = graph.listServices.filter { $0 == service || feeders.contains($0) }
+        crawl.underWay = busy.reduce(unattributed) { $0 + underWay(in: $1) }
+        if crawl.reasons != nil { try noteReasons(of: service, fedBy: feeders, in: &crawl) }
         if context.schema(of: service) == .users { try notePace(of: service, in: &crawl) }
         crawl.hasSkippedLists =
             try counts.skippedRelations > 0 && graph.skipped.includeCrawl(ofService: queues.number(of: service))
@@ -29,6 +31,18 @@ struct CrawlReader: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservatio
     private func underWay(in service: ServiceName) -> Int {
         let inBatch = graph.passes.progress.batch?.service == service ? graph.passes.listsInBatch : 0
         return inBatch + graph.jobs.discoveryCount(ofService: queues.number(of: service))
+    }
+
+    private func noteReasons(of service: ServiceName, fedBy feeders: [ServiceName], in counts: inout CrawlCounts) throws
+    {
+        counts.reasons?.onlyForDatasets = queues.counts[service]?.onlyForDatasets ?? 0
+        counts.reasons?.isRunBeginning = graph.jobs.runCount > 0
+        for feeder in feeders {
+            let totals = try graph.ledger.totals(of: feeder)
+            if totals.crawl?.lastSeedRun != nil || totals.discovered > 0 { counts.reasons?.isFed = true }
+            guard let tasks = queues.counts[feeder] else { continue }
+            counts.reasons?.waitingInFeeders += tasks.pending + tasks.bucketed + tasks.leased - tasks.onlyForDatasets
+        }
     }
 
     private func notePace(of service: ServiceName, in counts: inout CrawlCounts) throws {
@@ -64,24 +78,41 @@ struct CrawlReader: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservatio
         let findings = try Findings(of: user, for: service.name, asOf: asOf, in: observations)
         // An account that is no node of the graph must not give a node its name.
         guard findings.state != .unmarked || findings.decision != nil else { return nil }
+        let owner = try graph.lists.owner(graph.ownerID(user.uid, service.name))
         let origin: AskedList.Origin =
-            switch try graph.lists.owner(graph.ownerID(user.uid, service.name))?.depth ?? 0 {
+            switch owner?.depth ?? 0 {
             case 0: .seed
             case ListOwner.outsideCrawl: .dataset
             default: .discovery
             }
-        return try AskedList(
+        var list = try AskedList(
             owner: currentName.mention(of: user, asOf: asOf, orSeenAt: .never), direction: direction,
             state: ListState(findings, isOfPast: asOf != nil), origin: origin)
+        if origin == .discovery, let owner { list.entranceDepth = try entranceDepth(of: owner, in: service) }
+        return list
+    }
+
+    /// The least depth at which the list of another service has named the owner. A stop of that service leaves it as it is.
+    private func entranceDepth(of owner: ListOwner, in service: Service) throws -> Int? {
+        guard context.version.includes(.taskReasons) else { return nil }
+        return try CrawlPaths(stores: stores).paths(of: owner).filter { path in
+            guard let source = path.source.flatMap(context.service), source.name != service.name else { return false }
+            return !path.isReverted && path.run >= source.runs.lastWalk
+        }.map(\.depth).min()
     }
 }
 
 extension ListState {
     /// A list that is read again meanwhile keeps its state, because the graph has its edges.
-    fileprivate init(_ findings: Findings, isOfPast: Bool) {
-        let waits = !isOfPast && [.pending, .bucketed, .leased].contains(findings.state)
+    init(_ findings: Findings, isOfPast: Bool) {
+        let waits = !isOfPast && findings.state.isWaiting
         guard let result = findings.decision?.row else {
-            self = findings.state == .failed ? .unavailable : .waiting
+            switch findings.state {
+            case .failed: self = .unavailable
+            case .pending, .bucketed, .leased: self = .waiting
+            case .done: self = isOfPast ? .waiting : .notRead
+            case .unmarked: self = .notRead
+            }
             return
         }
         if result.verdict == .listed {

@@ -1,95 +1,96 @@
 import ShardMessages
 import Values
 
-/// Carries out what an operator does to a crawl: it adds seeds, and begins the jobs of a stop or of `service discover`.
-struct CrawlSteering: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, UsesGraph {
-    /// Stands for a service that has no number in this shard. It can still have asked for the tasks of others.
-    private static let serviceWithoutTasks: Int64 = -1
+/// Carries out what an operator does to a crawl: it adds and forgets seeds, and begins each new run.
+struct CrawlSteering: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
+    /// What the review of an owner costs, in rows of an entry.
+    private static let rowsPerReview: Int = 3
 
     let stores: Stores
 
     private var paths: CrawlPaths { CrawlPaths(stores: stores) }
     private var discovery: Discovery { Discovery(stores: stores) }
-    private var marker: TaskMarker { TaskMarker(stores: stores) }
+    private var reasons: TaskReasons { TaskReasons(stores: stores) }
 
-    /// Begins a job for each order that the new configuration brings. Two orders of one kind need only one.
+    // MARK: Runs
+
+    /// Begins a job for each service that has a new run in the new configuration. Two orders need only one.
     func takeOrders(since earlier: [Service]) throws {
-        for service in context.configuration.services where service.runs.present > 0 {
+        for service in context.configuration.services {
             let before = earlier.first { $0.name == service.name }?.runs ?? CrawlRuns()
+            guard service.runs.present > before.present else { continue }
+            if let time = service.runs.freshSince, time != before.freshSince {
+                // The order's time may be ahead of this shard's. A list that is read from now on must be fresh.
+                try graph.ledger.setFreshSince(min(time, context.now), in: service.name)
+            }
+            try graph.ledger.set(.reachedAgain, to: 0, of: service.name)
             let number = queues.services.firstIndex(of: service.name).map(Int64.init)
-            if service.runs.afterStop > before.afterStop {
-                try graph.jobs.save(GraphJob(kind: .withdrawStopped, subject: number ?? Self.serviceWithoutTasks))
-            }
-            if service.runs.afterDiscover > before.afterDiscover, let number {
-                try graph.jobs.save(GraphJob(kind: .followEntrances, subject: number))
-            }
+            try graph.jobs.save(GraphJob(kind: .beginRun, subject: number ?? GraphJob.serviceWithoutTasks))
         }
+    }
+
+    /// Takes the next owner into the new run. Returns the next cursor, or `nil` at the end.
+    ///
+    /// Only the entrances are still reached, so the review withdraws the tasks of all others. After `service discover`, the
+    /// lists of the entrances bring back those that are within the limits.
+    func reviewNextOwner(_ job: GraphJob, _ rows: inout Int) throws -> Int64? {
+        guard let owner = try graph.lists.firstOwner(from: OwnerID(rawValue: job.cursor)) else { return nil }
+        guard owner.depth != ListOwner.outsideCrawl, let service = graph.service(of: owner.id) else {
+            return owner.id.next.rawValue
+        }
+
+        let isOwn = owner.id.service == job.subject
+        if isOwn { try discovery.forgetLists(of: owner.id, in: service.name) }
+        if try isOwn || paths.paths(of: owner).contains(where: { !paths.isPresent($0, in: service) }) {
+            rows += Self.rowsPerReview
+            graph.review(.result, of: owner.id)
+        }
+        return owner.id.next.rawValue
     }
 
     // MARK: Seeds
 
-    /// Notes that an operator adds seeds. Returns whether even a new user needs ``makeSeed(_:in:)``.
+    /// Notes that an operator adds seeds. Returns whether the service reads lists, so that new users need ``saveSeed(_:in:)``.
     func beginSeeds(in name: ServiceName) throws -> Bool {
-        guard context.version.includes(.discoveryPasses), let service = context.service(name), service.schema == .users
-        else { return false }
-        try graph.ledger.noteSeed(inRun: context.latestRun, of: name)
-        return service.runs.isStopped
-    }
-
-    /// Returns `false` if the user is a seed of the present run already.
-    @discardableResult
-    func makeSeed(_ uid: Int64, in name: ServiceName) throws -> Bool {
-        guard let service = context.service(name), graph.isInUse || service.schema == .users else { return false }
-        let id = graph.ownerID(uid, name)
-        guard try paths.lead(among: paths.paths(of: id), in: service)?.depth != 0 else { return false }
-
-        let run = service.runs.isStopped ? context.latestRun : 0
-        try paths.save([CrawlPath(source: nil, run: run, depth: 0)], of: id, in: name)
-        try graph.crawl.unpark(uid, by: name)
+        guard context.schema(of: name) == .users else { return false }
+        try graph.ledger.set(.lastSeedRun, to: context.latestRun, of: name)
         return true
     }
 
-    // MARK: Going on
+    func saveSeed(_ uid: Int64, in name: ServiceName) throws {
+        let run = context.service(name)?.runs.isStopped == true ? context.latestRun : 0
+        try paths.save([CrawlPath(source: nil, run: run, depth: 0)], of: graph.ownerID(uid, name), in: name)
+    }
 
-    /// Takes up the next owner if it is an entrance. Returns the next cursor, or `nil` at the end.
-    func followNextEntrance(_ job: GraphJob, _ rows: inout Int) throws -> Int64? {
-        let start = OwnerID(rawValue: job.cursor)
-        // A seed whose list was skipped has no row among the owners.
-        let next = try [graph.lists.firstOwner(from: start)?.id, graph.skipped.first(from: start)]
-        guard let id = next.compactMap(\.self).min() else { return nil }
-        guard id.service == job.subject, let service = graph.service(of: id) else { return id.next.rawValue }
+    /// For a user that is there already. Returns whether a crawl goes on from its stored result.
+    func makeSeed(_ user: UserRow, in name: ServiceName) throws -> Bool {
+        guard let service = context.service(name), graph.isInUse || service.schema == .users else { return false }
+        let earlier = try paths.paths(of: user, in: service)
+        guard paths.lead(among: earlier, in: service)?.isSeed != true else { return false }
+        try saveSeed(user.uid, in: name)
+        for source in [name] + earlier.compactMap(\.source) { try graph.crawl.unpark(user.uid, by: source) }
+        guard service.schema == .users, try tasks.latest(of: user, service: name) != nil else { return false }
 
-        let owner = try graph.lists.owner(id) ?? ListOwner(id: id)
-        try discovery.liftOutdatedBudgetStops(of: owner)
-        if try paths.paths(of: owner).contains(where: { $0.source != service.name }) {
-            rows += Limits.rowsPerListHistory
-            try takeUp(id)
+        let id = graph.ownerID(user.uid, name)
+        graph.review(.path, of: id)
+        return try graph.lists.owner(id)?.lists ?? 0 > 0
+            || reasons.lacksTask(reasons.latestCheck(of: user, in: service))
+    }
+
+    func isSeed(_ user: UserRow, in name: ServiceName) throws -> Bool {
+        guard let service = context.service(name), service.schema == .users else { return false }
+        return try paths.paths(of: user, in: service).contains(where: \.isSeed)
+    }
+
+    /// Takes away the seed's path and the order for its list. Nothing about the account is erased.
+    func forgetSeed(_ key: ScreenName, in name: ServiceName) throws {
+        guard let user = try users.find(key), let service = context.service(name), try isSeed(user, in: name) else {
+            return
         }
-        return id.next.rawValue
-    }
-
-    /// Goes on from an owner that has got a better path: follows its list again, or asks for the one that was skipped.
-    ///
-    /// - Returns: whether it has either.
-    @discardableResult
-    func takeUp(_ id: OwnerID) throws -> Bool {
-        let owner = try graph.lists.owner(id) ?? ListOwner(id: id)
-        try discovery.followCurrentList(of: owner, again: true)
-        return try askAgainIfSkipped(id) || owner.lists > 0
-    }
-
-    /// Asks again for a list that was skipped under a lower `maxConnections`, if the crawl wants it. Returns whether it has.
-    @discardableResult
-    func askAgainIfSkipped(_ id: OwnerID) throws -> Bool {
-        guard context.version.includes(.discoveryPasses), try graph.skipped.size(of: id) != nil,
-            let service = graph.service(of: id), service.state != .revoked,
-            try paths.lead(among: paths.paths(of: id), in: service) != nil, let user = try users.find(uid: id.uid)
-        else { return false }
-        let result = try Findings(of: user, for: service.name, in: observations).decision?.row
-        guard result?.isSkipped(butFits: service.settings.maxConnections) == true else { return false }
-
-        let marking = Marking(service: service.name, lane: .normal)
-        try datasets.noteOrder(for: user, in: service.name)
-        return try marker.recheck(user, marking, queues.queue(marking))
+        let id = graph.ownerID(user.uid, name)
+        try paths.save(paths.paths(of: user, in: service).filter { !$0.isSeed }, of: id, in: name)
+        if let task = try tasks.latest(of: user, service: name) { try tasks.table.setOrigin(.need, of: task) }
+        try graph.crawl.unpark(user.uid, by: name)
+        graph.review(.result, of: id)
     }
 }

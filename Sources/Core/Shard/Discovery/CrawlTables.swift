@@ -2,7 +2,7 @@ import ShardMessages
 import ShardStore
 import Values
 
-/// The rows behind ``CrawlPaths`` and ``CrawlStops``. A crawl that feeds only itself, and was never stopped or continued, has none.
+/// The rows behind ``CrawlPaths``, and the users that a stop has withdrawn. A crawl that feeds only itself, and was never stopped or continued, has none.
 final class CrawlTables {
     /// The `source` of a seed's path is empty. A user is *parked* if a service has found it and paid for it from its budget,
     /// but it lacks its tasks: a stop has withdrawn them, or `discoverFor` named no service.
@@ -58,7 +58,7 @@ final class CrawlTables {
         try unpark(uid, by: source)
         try sql.run("INSERT INTO parked_users VALUES(?, ?, ?)", uid, source, isStopped)
         mayHaveParkedUsers = true
-        if isStopped { try ledger.addStopped(1, of: source) }
+        if isStopped { try ledger.add(1, to: .stoppedUsers, of: source) }
     }
 
     /// - Parameter source: `nil` for all services.
@@ -68,6 +68,6 @@ final class CrawlTables {
             "DELETE FROM parked_users WHERE uid = ? AND source = ifnull(?, source) RETURNING source, stopped", uid,
             source
         ) { try ($0[0], $0[1]) }
-        for row in rows where row.isStopped { try ledger.addStopped(-1, of: row.source) }
+        for row in rows where row.isStopped { try ledger.add(-1, to: .stoppedUsers, of: row.source) }
     }
 }

@@ -4,23 +4,34 @@ import Values
 
 /// Discovery in the shard of the names: it says what each found name needs, and then makes those changes.
 ///
-/// An addition decides about each name again, because the shard may have changed since the look-up.
-struct DiscoveredUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGraph {
-    let stores: Stores
-
-    private var marker: TaskMarker { TaskMarker(stores: stores) }
-    private var keys: UserKeys { UserKeys(stores: stores) }
-    private var withdrawals: Withdrawals { Withdrawals(stores: stores) }
-    private var paths: CrawlPaths { CrawlPaths(stores: stores) }
-    private var steering: CrawlSteering { CrawlSteering(stores: stores) }
-
+/// An addition decides about each name again, because the shard may have changed since the look-up. A user that is
+/// there already only gets a path. ``TaskReview`` then gives it the task that it lacks, or follows its stored list.
+struct DiscoveredUsers: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
     /// What the names of one list get.
-    private struct Offer {
+    struct Offer {
         let source: ServiceName
         let path: CrawlPath
         /// The services in which they get a task.
         let targets: [Service]
     }
+
+    /// What an offer means for one name.
+    private struct Change {
+        var standing: NameStanding
+        /// The services in which it gets the path at no cost.
+        var free: [Service] = []
+        /// Those in which that takes budget.
+        var costly: [Service] = []
+    }
+
+    let stores: Stores
+
+    private var keys: UserKeys { UserKeys(stores: stores) }
+    private var withdrawals: Withdrawals { Withdrawals(stores: stores) }
+    private var paths: CrawlPaths { CrawlPaths(stores: stores) }
+    private var reasons: TaskReasons { TaskReasons(stores: stores) }
+    private var oldLog: OldLogDiscoveredUsers { OldLogDiscoveredUsers(stores: stores) }
+    private var isOldLog: Bool { !context.version.includes(.taskReasons) }
 
     private func offer(of group: NameGroup, from source: ServiceName) -> Offer {
         Offer(
@@ -37,7 +48,10 @@ struct DiscoveredUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
         standings.reserveCapacity(parcel.count)
         for group in parcel.groups {
             let offer = offer(of: group, from: parcel.service)
-            for listed in group.users { standings.append(try standing(of: keys.find(listed: listed), offer)) }
+            for listed in group.users {
+                let found = try keys.find(listed: listed)
+                standings.append(try isOldLog ? oldLog.standing(of: found, offer) : change(for: found, offer).standing)
+            }
         }
         return standings
     }
@@ -50,130 +64,127 @@ struct DiscoveredUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
 
         try graph.beginUse()
         var allowance = addition.allowance
-        let counts = try addition.names.groups.map { try add($0, from: addition.names.service, within: &allowance) }
+        let counts = try addition.names.groups.map { group in
+            let offer = offer(of: group, from: addition.names.service)
+            return try isOldLog ? oldLog.add(group, offer, within: &allowance) : add(group, offer, within: &allowance)
+        }
         let receipt = AdditionReceipt(pass: addition.pass.number, counts: counts, isEarlier: false)
         try graph.passes.save(receipt, for: addition.pass.source)
         // Counted with the users themselves, so that even a restored copy has the right number.
-        if receipt.added > 0 { try graph.ledger.addToTotal(nil, count: receipt.added, of: addition.names.service) }
+        if receipt.added > 0 { try graph.ledger.add(receipt.added, to: .discovered, of: addition.names.service) }
         return receipt
     }
 
-    private func standing(of found: UserKeys.Found, _ offer: Offer) throws -> NameStanding {
-        guard let user = found.row else { return try isDeleted(found.user) ? .deleted : .needsTask }
+    // MARK: Deciding
 
-        var lacksTask = false
-        var needsUpdate = try withdrawals.isInDoubt(user, as: found.user.accountID)
+    private func change(for found: UserKeys.Found, _ offer: Offer) throws -> Change {
+        guard let user = found.row else {
+            return Change(standing: try graph.refusesToDiscover(found.user) ? .deleted : .needsTask)
+        }
+
+        var change = Change(standing: .known)
         for service in offer.targets {
-            if try !tasks.isMarked(user, for: service.name) {
-                lacksTask = true
-            } else if try betterPaths(for: user, in: service, offer) != nil {
-                needsUpdate = true
+            if try paths.improving(paths.paths(of: user, in: service), by: offer.path, in: service) != nil {
+                let takesBudget = try !isPaid(user, by: offer.source) && lacksTask(user, in: service)
+                if takesBudget { change.costly.append(service) } else { change.free.append(service) }
+            } else if user.marks.contains(.withdrawn), paths.isPresent(offer.path, in: service),
+                try !tasks.isMarked(user, for: service.name) && lacksTask(user, in: service)
+            {
+                // Before state version 15, a revert withdrew the task and left the path.
+                change.free.append(service)
             }
         }
-        guard lacksTask, try isPaid(user, by: offer.source) else {
-            return NameStanding(needsTask: lacksTask, needsUpdate: needsUpdate)
-        }
-        return NameStanding(needsTask: false, needsUpdate: needsUpdate || paths.isPresent(offer.path))
+        let needsUpdate = try !change.free.isEmpty || withdrawals.isInDoubt(user, as: found.user.accountID)
+        change.standing = NameStanding(needsTask: !change.costly.isEmpty, needsUpdate: needsUpdate)
+        return change
     }
 
-    private func betterPaths(for user: UserRow, in service: Service, _ offer: Offer) throws -> [CrawlPath]? {
-        paths.improving(try paths.paths(of: graph.ownerID(user.uid, service.name)), by: offer.path, in: service)
+    private func lacksTask(_ user: UserRow, in service: Service) throws -> Bool {
+        try reasons.lacksTask(reasons.latestCheck(of: user, in: service))
     }
 
     /// Whether the service has found the user before. A user takes budget and is counted only once, unless a revert has
-    /// withdrawn it.
+    /// taken its path back.
     private func isPaid(_ user: UserRow, by source: ServiceName) throws -> Bool {
         try graph.crawl.isParked(user.uid, by: source)
             || graph.lists.owners(of: user.uid).contains { owner in
-                guard try paths.paths(of: owner).contains(where: { $0.source == source }) else { return false }
-                return try graph.service(of: owner.id).map { try tasks.isMarked(user, for: $0.name) } == true
+                try paths.paths(of: owner).contains { $0.source == source && !$0.isReverted }
             }
-    }
-
-    private func isDeleted(_ user: UserReference) throws -> Bool {
-        try graph.hides(user.screenName, user.accountID) || graph.isBlocked(user)
-            || users.tombstones.generation(of: user.screenName) > 0
     }
 
     // MARK: Changes
 
-    private func add(_ group: NameGroup, from source: ServiceName, within allowance: inout Int) throws -> ListCounts {
-        let offer = offer(of: group, from: source)
+    private func add(_ group: NameGroup, _ offer: Offer, within allowance: inout Int) throws -> ListCounts {
         var counts = ListCounts(list: group.list)
+        var reachedAgain = 0
         for listed in group.users {
             let found = try keys.find(listed: listed)
-            let standing = try standing(of: found, offer)
-            if standing.hasUpdate, let user = found.row { try update(user, as: found.user.accountID, offer) }
+            let change = try change(for: found, offer)
+            if change.standing.hasUpdate, let user = found.row { try withdrawals.claim(user, as: found.user.accountID) }
 
-            switch standing {
+            switch change.standing {
             case .known: counts.known += 1
             case .deleted: counts.deleted += 1
             case .needsUpdate:
-                if paths.isPresent(offer.path) { try addTasks(for: found, offer) }
+                if try reach(found.row, in: change.free, offer) { reachedAgain += 1 }
                 counts.known += 1
+            case .needsTask where allowance <= 0, .needsBoth where allowance <= 0:
+                try reach(found.row, in: change.free, offer)
+                counts.overBudget += 1
             case .needsTask, .needsBoth:
-                guard allowance > 0 else {
-                    counts.overBudget += 1
-                    continue
-                }
-                try addTasks(for: found, offer)
+                if found.row == nil { try insert(found.user, offer) }
+                try reach(found.row, in: change.free + change.costly, offer)
                 allowance -= 1
                 counts.added += 1
             }
         }
+        if reachedAgain > 0 { try graph.ledger.add(reachedAgain, to: .reachedAgain, of: offer.source) }
         return counts
     }
 
-    private func update(_ user: UserRow, as account: AccountID?, _ offer: Offer) throws {
-        try withdrawals.claim(user, as: account)
-        for service in offer.targets where try tasks.isMarked(user, for: service.name) {
-            guard let better = try betterPaths(for: user, in: service, offer) else { continue }
-            let id = graph.ownerID(user.uid, service.name)
-            let before = try paths.lead(among: paths.paths(of: id), in: service)
-            try paths.save(better, of: id, in: service.name)
-            if let lead = paths.lead(among: better, in: service), lead.depth < before?.depth ?? .max {
-                try steering.takeUp(id)
-            }
-        }
-    }
-
-    /// Gives the user the tasks that it lacks. A list never changes the account id of an existing user.
-    private func addTasks(for found: UserKeys.Found, _ offer: Offer) throws {
-        var services = offer.targets[...]
-        let uid = try found.row?.uid ?? insert(found.user, markedFor: services.popFirst()?.name, offer)
-        if found.row != nil, !services.isEmpty { try graph.crawl.unpark(uid, by: offer.source) }
+    /// Gives the user the offer's path in these services. A list never changes the account id of an existing user.
+    ///
+    /// - Returns: whether no crawl has reached it in one of them until now.
+    @discardableResult
+    private func reach(_ user: UserRow?, in services: [Service], _ offer: Offer) throws -> Bool {
+        guard let user else { return false }
+        var isFirst = false
         for service in services {
-            guard let user = try users.find(uid: uid) else { continue }
-            let marking = Marking(service: service.name, lane: .normal)
-            try datasets.noteOrder(for: user, in: service.name)
-            guard try marker.mark(user, marking, queues.queue(marking)) else { continue }
+            // An owner's id needs the queue.
+            _ = try queues.queue(Marking(service: service.name, lane: .normal))
+            let id = graph.ownerID(user.uid, service.name)
+            let before = try paths.paths(of: user, in: service)
+            let after = paths.improving(before, by: offer.path, in: service) ?? before
+            try paths.save(after, of: id, in: service.name)
 
-            let id = graph.ownerID(uid, service.name)
-            let earlier = try graph.lists.owner(id).map(paths.paths) ?? []
-            try paths.save(earlier.filter { $0.source != offer.source } + [offer.path], of: id, in: service.name)
-            if paths.isStopped(offer.path) { graph.noteWaiting(id) }
+            let (oldLead, newLead) = (paths.lead(among: before, in: service), paths.lead(among: after, in: service))
+            graph.review(newLead?.depth ?? .max < oldLead?.depth ?? .max ? .path : .result, of: id)
+            let wasReached = before.contains { paths.isPresent($0, in: service) }
+            if !wasReached, paths.isPresent(offer.path, in: service) { isFirst = true }
         }
+        return isFirst
     }
 
-    /// Writes a new user's row once, with its first task and its flags. Returns its uid.
-    private func insert(_ user: UserReference, markedFor service: ServiceName?, _ offer: Offer) throws -> Int64 {
+    /// Writes a new user's row once, with its first task and its flags.
+    private func insert(_ user: UserReference, _ offer: Offer) throws {
         let uid = users.nextUID
-        let queue = try service.map { try queues.queue(Marking(service: $0, lane: .normal)) }
-        let task = queue.map { TaskKey(queue: $0, number: queues[$0].next) }
-        _ = try users.add(
-            user, last: task, generation: 1, wasDeleted: false, marks: user.accountID == nil ? [] : .listedID)
-        guard let service, let queue else {
-            try graph.crawl.park(uid, by: offer.source, isStopped: false)
-            return uid
+        let marked = try offer.targets.map {
+            (service: $0, queue: try queues.queue(Marking(service: $0.name, lane: .normal)))
         }
+        let newest = marked.last.map { TaskKey(queue: $0.queue, number: queues[$0.queue].next) }
+        _ = try users.add(
+            user, last: newest, generation: 1, wasDeleted: false, marks: user.accountID == nil ? [] : .listedID)
+        if marked.isEmpty { try graph.crawl.park(uid, by: offer.source, isStopped: false) }
 
-        try tasks.append(uid: uid, to: queue, previous: nil)
-        queues.move(1, from: .unmarked, to: .pending, in: service)
-        let id = graph.ownerID(uid, service)
-        try paths.save([offer.path], of: id, in: service)
-        // A batch that a stop has overtaken counts as if it had come just before.
-        if paths.isStopped(offer.path) { graph.noteWaiting(id) }
-        return uid
+        var previous: TaskKey?
+        for (service, queue) in marked {
+            previous = try tasks.append(uid: uid, to: queue, previous: previous, origin: .need)
+            queues.move(1, from: .unmarked, to: .pending, in: service.name)
+            let id = graph.ownerID(uid, service.name)
+            try paths.save([offer.path], of: id, in: service.name)
+            // A batch that a new run has overtaken counts as if it had come just before.
+            if !paths.isPresent(offer.path, in: service) { graph.review(.task, of: id) }
+        }
     }
 }
 

@@ -7,60 +7,134 @@ import Values
 /// This part decides which lists wait to be followed, and keeps the record of what was left out. The coordinator's
 /// `DiscoveryRound` takes them from there, and is the place to begin reading. It calls ``DiscoveryBatches`` in the list's
 /// shard, ``DiscoveredUsers`` in the name's shard, and ``PassTables`` for the budget. ``CrawlPaths`` says which lists lead on.
-struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph {
+struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
     let stores: Stores
 
     private var lists: ListSource { ListSource(stores: stores) }
     private var ledger: DiscoveryLedger { graph.ledger }
     private var paths: CrawlPaths { CrawlPaths(stores: stores) }
+    private var oldLog: OldLogListFollowing { OldLogListFollowing(stores: stores) }
 
-    // MARK: In the list's shard
+    // MARK: Which lists are followed
 
-    /// Follows the lists that the owner's present relations come from. That is the current one, unless it is short. With
-    /// `again`, also those that were followed before.
-    func followCurrentList(of owner: ListOwner, again: Bool = false) throws {
-        if obeysPresentLimits, try graph.skipped.size(of: owner.id) != nil { try countIfSkipped(owner.id) }
-        guard owner.lists > 0, let lead = try paths.lead(of: owner), let history = try ListHistory(owner, in: lists)
-        else { return }
-        for number in try obeysPresentLimits ? history.presentLists() : history.currentList().map({ [$0] }) ?? [] {
-            guard let list = try graph.lists.list(ListID(owner: owner.id, number: number)), list.size > 0,
-                again || list.state == .complete || list.state == .interrupted
-            else { continue }
-            try follow(list, by: lead, in: history.service)
-        }
+    /// Follows the owner's lists that lead on, and forgets the others. So the counts of what was left out are always about
+    /// the lists that lead on now, each counted once.
+    ///
+    /// - Parameter again: also follows those that were followed before.
+    func follow(_ check: LatestCheck, again: Bool) throws {
+        let service = check.service
+        guard service.schema == .users, let owner = try graph.lists.owner(check.owner) else { return }
+        let lead = paths.lead(among: check.paths, in: service)
+        let present = try lead == nil ? [] : presentLists(of: owner, check)
+        try countIfSkipped(check, isLeading: lead != nil, size: present.first?.size)
+
+        var leading = present.filter { 0 < $0.size && $0.size <= service.settings.maxConnections }
+        let isAtLimit = lead?.depth ?? 0 >= service.settings.maxDepth
+        // A short list repeats the names of the one that it continues.
+        if isAtLimit, let longest = leading.max(by: { $0.size < $1.size }) { leading = [longest] }
+        if owner.lists > leading.count { try forgetLists(of: owner.id, in: service.name, except: leading.map(\.id)) }
+
+        guard let lead else { return }
+        for list in leading where again || list.state != .followed { try follow(list, by: lead, in: service) }
     }
 
-    private var obeysPresentLimits: Bool { context.version.includes(.discoveryPasses) }
+    /// For a caller that has only the owner, and may be replaying an old log.
+    func followAgain(_ owner: ListOwner) throws {
+        guard context.version.includes(.taskReasons) else {
+            return try oldLog.followCurrentList(of: owner, again: true)
+        }
+        guard owner.lists > 0, let check = try TaskReasons(stores: stores).latestCheck(of: owner.id) else { return }
+        try follow(check, again: true)
+    }
 
-    /// Queues the list, or records that it is beyond `maxDepth` or `maxConnections`.
+    /// The lists that the owner's present relations come from, newest first. That is one, unless it is short. There are none
+    /// while the crawl waits for a newer one, or if a new reading would give none.
+    private func presentLists(of owner: ListOwner, _ check: LatestCheck) throws -> [StoredList] {
+        guard owner.lists > 0, let decision = check.findings.decision,
+            try decision.at >= ledger.freshSince(in: check.service.name),
+            try check.findings.lastDecision(where: { $0.row.verdict != .unknown })?.row.verdict == .listed,
+            // Another service may have found since that the account is gone.
+            try decision.at == context.now || AnswerReader(stores: stores).lastCheck(of: check.user)?.isAbsent != true,
+            let history = try ListHistory(owner, in: lists)
+        else { return [] }
+        return try history.presentLists().compactMap { try graph.lists.list(ListID(owner: owner.id, number: $0)) }
+    }
+
+    /// Queues the list, or records that its names are beyond `maxDepth`.
     private func follow(_ stored: StoredList, by lead: CrawlPath, in service: Service) throws {
-        var list: StoredList = stored
-        if obeysPresentLimits, list.size > service.settings.maxConnections {
-            try liftStop(.dailyBudget, of: list.id, service.name)
-            return try countIfSkipped(list.id.owner)
-        }
-        var isRepeated = list.state == .followed
-        list.state = .followed
-        try graph.lists.save(list)
-        guard lead.depth < service.settings.maxDepth else {
-            if isRepeated {
-                guard obeysPresentLimits else { return }
-                // The limit may have been lowered since the list was followed.
-                for reason in [DiscoveryStop.maxDepth, .dailyBudget] { try liftStop(reason, of: list.id, service.name) }
-            }
-            return try leaveOut(list.size, of: list.id, .maxDepth, service.name)
-        }
+        let isAtLimit = lead.depth >= service.settings.maxDepth
+        // The names of a list that `maxDepth` has stopped are not counted yet.
+        let isRepeated = try stored.state == .followed && !isAtLimit && !ledger.hasStop(.maxDepth, on: stored.id)
         if isRepeated {
-            try liftStop(.dailyBudget, of: list.id, service.name)
-            // If `maxDepth` had stopped this list, none of its names has been counted yet, so this is not a repetition.
-            isRepeated = try !liftStop(.maxDepth, of: list.id, service.name)
+            try ledger.liftStop(.dailyBudget, of: stored.id, service.name)
+        } else {
+            if stored.state != .complete { try forget(stored.id, in: service.name) }
+            var list = stored
+            list.state = .followed
+            try graph.lists.save(list)
         }
+        guard !isAtLimit else { return try leaveOut(stored.size, of: stored.id, .maxDepth, service.name) }
+        try queue(stored, isRepeated: isRepeated, in: service.name)
+    }
+
+    /// Hands the list to ``DiscoveryBatches``.
+    func queue(_ list: StoredList, isRepeated: Bool, in service: ServiceName) throws {
         try graph.jobs.add(isRepeated ? .followListAgain : .followList, list)
         // While clients have other work, delay following the list for a moment. Many lists then share one call to each
         // shard.
-        let waiting = queues.counts[service.name].map { $0.pending + $0.bucketed } ?? 0
+        let waiting = queues.counts[service].map { $0.pending + $0.bucketed } ?? 0
         let due = context.now.adding(seconds: waiting < Limits.amplePendingTasks ? 0 : 1)
         ledger.flow.due = min(due, ledger.flow.due ?? due)
+    }
+
+    /// Makes the owner's lists count as if they had not been followed.
+    func forgetLists(of owner: OwnerID, in service: ServiceName, except kept: [ListID] = []) throws {
+        for var list in try graph.lists.followed(of: owner) where !kept.contains(list.id) {
+            list.state = .interrupted
+            try graph.lists.save(list)
+            try endJobs(of: list.id)
+        }
+        for stop in try ledger.stops(of: owner) where !kept.contains(stop.list) {
+            try ledger.liftStop(stop.reason, of: stop.list, service)
+        }
+    }
+
+    private func forget(_ list: ListID, in service: ServiceName) throws {
+        for stop in try ledger.stops(of: list.owner) where stop.list == list {
+            try ledger.liftStop(stop.reason, of: list, service)
+        }
+        try endJobs(of: list)
+    }
+
+    private func endJobs(of list: ListID) throws {
+        for kind in [GraphJob.Kind.followList, .followListAgain] where graph.jobs.waitingLists > 0 {
+            try graph.jobs.finish(GraphJob(kind: kind, subject: list.owner.rawValue, listNumber: list.number))
+        }
+    }
+
+    func ownerWillBeDeleted(_ owner: ListOwner) throws {
+        guard context.version.includes(.taskReasons) else { return try oldLog.liftLimits(of: owner) }
+        if let service = graph.service(of: owner.id) { try forgetLists(of: owner.id, in: service.name) }
+    }
+
+    // MARK: What was left out
+
+    func leaveOut(_ count: Int, of list: ListID, _ reason: DiscoveryStop, _ service: ServiceName) throws {
+        try ledger.add(count, leftOutFor: reason, of: service)
+        if try graph.lists.owner(list.owner) != nil { try ledger.addStop(reason, count: count, to: list) }
+    }
+
+    /// Updates whether `maxConnections` leaves the owner's list out. A length that was not reported counts as one above the
+    /// limit.
+    ///
+    /// - Parameter size: that of a stored list, which may have been read under a higher limit.
+    private func countIfSkipped(_ check: LatestCheck, isLeading: Bool, size: Int?) throws {
+        let limit = check.service.settings.maxConnections
+        var skipped = size.flatMap { $0 > limit ? $0 : nil }
+        if let result = check.findings.decision?.row, result.verdict == .skipped, isLeading || check.paths.isEmpty {
+            skipped = max(result.details.listSize ?? 0, limit + 1)
+        }
+        try graph.skipped.set(skipped, of: check.owner, in: check.service.name)
     }
 
     /// Queues the next owner's list if a limit has stopped it. Returns the next cursor, or `nil` at the end.
@@ -70,48 +144,12 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
             try ledger.stops(of: owner.id).contains(where: { $0.reason == .maxDepth || $0.reason == .dailyBudget })
         {
             rows += owner.lists * Limits.rowsPerListHistory
-            try followCurrentList(of: owner, again: true)
+            try followAgain(owner)
         }
         return owner.id.next.rawValue
     }
 
-    func leaveOut(_ count: Int, of list: ListID, _ reason: DiscoveryStop, _ service: ServiceName) throws {
-        try ledger.addToTotal(reason, count: count, of: service)
-        if try graph.lists.owner(list.owner) != nil { try ledger.addStop(reason, count: count, to: list) }
-    }
-
-    /// Removes the record that this limit stopped the list. Returns whether there was such a record.
-    @discardableResult
-    func liftStop(_ reason: DiscoveryStop, of list: ListID, _ service: ServiceName) throws -> Bool {
-        let count = try ledger.removeStop(reason, from: list)
-        if count > 0 { try ledger.addToTotal(reason, count: -count, of: service) }
-        return count > 0
-    }
-
-    /// For an owner that is being deleted: nothing of it is left that a higher limit could continue.
-    func liftLimits(of owner: ListOwner) throws {
-        guard context.version.includes(.discoveryPasses), let service = graph.service(of: owner.id) else { return }
-        for stop in try ledger.stops(of: owner.id) where stop.reason == .maxDepth || stop.reason == .dailyBudget {
-            try liftStop(stop.reason, of: stop.list, service.name)
-        }
-    }
-
-    /// Forgets that lists of the owner wait for budget, if they are replaced or reverted, or lead nowhere. Otherwise the crawl
-    /// would seem for ever to be ended by `dailyBudget`.
-    func liftOutdatedBudgetStops(of owner: ListOwner) throws {
-        guard context.version.includes(.discoveryPasses), owner.lists > 0 else { return }
-        let waiting = try ledger.stops(of: owner.id).filter { $0.reason == .dailyBudget }.map(\.list)
-        guard !waiting.isEmpty, let history = try ListHistory(owner, in: lists) else { return }
-
-        let (present, leadsOn) = try (history.presentLists(), paths.lead(of: owner) != nil)
-        for id in waiting where !present.contains(id.number) || !leadsOn {
-            try liftStop(.dailyBudget, of: id, history.service.name)
-            // If a revert or its undoing makes it the current list again, it is followed again.
-            guard !present.contains(id.number), var list = try graph.lists.list(id) else { continue }
-            list.state = .interrupted
-            try graph.lists.save(list)
-        }
-    }
+    // MARK: After a loss of data
 
     /// Follows all current lists again, after events or additions were lost. O(owners).
     func restart() throws {
@@ -130,7 +168,7 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
         ledger.flow.inFlight = 0
         var next = OwnerID(rawValue: 0)
         while let owner = try graph.lists.firstOwner(from: next) {
-            try followCurrentList(of: owner, again: true)
+            try followAgain(owner)
             next = owner.id.next
         }
     }
@@ -157,27 +195,6 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph 
         for service in resumingServices where try ledger.totals(of: service)[.dailyBudget] > 0 {
             try graph.jobs.save(GraphJob(kind: .findStoppedLists, subject: Int64(queues.number(of: service))))
         }
-    }
-
-    /// Updates whether the owner's list counts as skipped. If its length was not reported, it counts as
-    /// `maxConnections` + 1.
-    func countIfSkipped(_ id: OwnerID) throws {
-        guard let service = graph.service(of: id), let user = try users.find(uid: id.uid), user.name != nil else {
-            return
-        }
-        let row: ObservationRow? = try Findings(of: user, for: service.name, in: observations).decision?.row
-        let size: Int = max(row?.details.listSize ?? 0, service.settings.maxConnections + 1)
-        let skipped: Int? = try row?.verdict == .skipped ? size : sizeOfOverlongList(of: id, in: service)
-        try graph.skipped.set(skipped, of: id, in: service.name)
-    }
-
-    /// The size of a crawl's list that was read under a higher limit than the present one, and so leads nowhere.
-    private func sizeOfOverlongList(of id: OwnerID, in service: Service) throws -> Int? {
-        guard context.version.includes(.discoveryPasses), let owner = try graph.lists.owner(id), owner.lists > 0,
-            try paths.lead(of: owner) != nil, let number = try ListHistory(owner, in: lists)?.currentList(),
-            let size = try graph.lists.list(ListID(owner: id, number: number))?.size
-        else { return nil }
-        return size > service.settings.maxConnections ? size : nil
     }
 
     // MARK: Reading

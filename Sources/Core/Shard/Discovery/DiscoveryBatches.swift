@@ -13,6 +13,7 @@ struct DiscoveryBatches: UsesGraph {
     private var discovery: Discovery { Discovery(stores: stores) }
     private var passes: PassTables { graph.passes }
     private var paths: CrawlPaths { CrawlPaths(stores: stores) }
+    private var oldLog: OldLogListFollowing { OldLogListFollowing(stores: stores) }
 
     /// When the leader should begin the next pass; `nil` if there is nothing for it to do.
     var due: Timestamp? {
@@ -21,7 +22,10 @@ struct DiscoveryBatches: UsesGraph {
     }
 
     private var mayBegin: Bool {
-        graph.jobs.waitingLists > 0 && !graph.ledger.isPaused && context.version.includes(.discoveryPasses)
+        // A new run first forgets what the lists have counted in the run before.
+        let isRunBeginning = graph.jobs.runCount > 0 && context.version.includes(.taskReasons)
+        return graph.jobs.waitingLists > 0 && !graph.ledger.isPaused && !isRunBeginning
+            && context.version.includes(.discoveryPasses)
     }
 
     /// Moves the next lists of one service from the jobs to the batch. A long list leaves its rest as a job.
@@ -49,20 +53,22 @@ struct DiscoveryBatches: UsesGraph {
 
     /// `nil` if the job's list was deleted or reverted, or leads nowhere any more.
     private func listToFollow(_ job: GraphJob) throws -> WaitingList? {
-        guard var list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
+        guard let list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
             let history = try ListHistory(owner, in: lists)
         else { return nil }
+        let service = history.service
         let isValid = try history.counts(list.id.number)
-        let lead = try paths.lead(of: owner)
-        if isValid, let lead, lead.depth < history.service.settings.maxDepth {
-            return (list, owner, lead, history.service.name)
-        }
+        let lead =
+            try context.version.includes(.taskReasons)
+            ? paths.lead(among: paths.paths(of: owner), in: service) : oldLog.lead(of: owner)
+        if isValid, let lead, lead.depth < service.settings.maxDepth { return (list, owner, lead, service.name) }
 
-        guard !isValid || job.kind == .followList else { return nil }
-        list.state = .interrupted
-        try graph.lists.save(list)
-        // If `maxDepth` was lowered meanwhile, this records that.
-        if isValid, lead != nil { try discovery.followCurrentList(of: owner) }
+        if context.version.includes(.taskReasons) {
+            // If `maxDepth` was lowered meanwhile, the review records that.
+            graph.review(.path, of: owner.id)
+        } else {
+            try oldLog.drop(job, for: list, of: owner, isValid: isValid)
+        }
         return nil
     }
 
@@ -76,7 +82,7 @@ struct DiscoveryBatches: UsesGraph {
 
         let isRepeated = job.kind == .followListAgain
         // An earlier batch may have counted names against the budget since the list was queued again.
-        if isRepeated, first == list.firstChunk { try discovery.liftStop(.dailyBudget, of: list.id, service) }
+        if isRepeated, first == list.firstChunk { try graph.ledger.liftStop(.dailyBudget, of: list.id, service) }
         return ListBatch.Part(
             list: list.id, isRepeated: isRepeated, run: lead.run, depth: lead.depth + 1, chunks: first..<end)
     }
@@ -138,6 +144,7 @@ struct DiscoveryBatches: UsesGraph {
     }
 
     private func record(_ counts: ListCounts, of part: ListBatch.Part, _ service: ServiceName) throws {
+        guard try isStillFollowed(part, in: service) else { return }
         var stops: [(reason: DiscoveryStop, count: Int)] = [(.dailyBudget, counts.overBudget)]
         if !part.isRepeated {
             // The last pass finds the names known that earlier passes have added.
@@ -146,8 +153,15 @@ struct DiscoveryBatches: UsesGraph {
         for stop in stops where stop.count > 0 {
             try discovery.leaveOut(stop.count, of: part.list, stop.reason, service)
         }
-        // A stop or a revert may have come during the pass.
-        if counts.overBudget > 0 { graph.noteChange(of: part.list.owner) }
+        // Old logs take the count back at the end of the entry, if the list leads nowhere by now.
+        if counts.overBudget > 0, !context.version.includes(.taskReasons) { graph.noteChange(of: part.list.owner) }
+    }
+
+    /// A stop, a revert or a newer list may have come during the pass. Old logs count the part all the same.
+    private func isStillFollowed(_ part: ListBatch.Part, in service: ServiceName) throws -> Bool {
+        guard context.version.includes(.taskReasons) else { return true }
+        let presentRun = context.service(service)?.runs.present ?? 0
+        return try part.run >= presentRun && graph.lists.list(part.list)?.state == .followed
     }
 
     /// Lists from before state version 7 keep their ids apart, until discovery has passed them on.

@@ -32,20 +32,29 @@ final class DiscoveryLedger {
         ) STRICT, WITHOUT ROWID;
         """
 
-    /// The `reason` in the total of discovered users.
-    private static let noStop = -1
-    /// The `reason` in the total of ``SkippedLists``.
-    private static let skipped: Int = -2
-    /// The `reason` in the total of the users whose tasks a stop has withdrawn.
-    private static let stopped: Int = -3
-    /// The `reason` in the row that has the run of the last seed, instead of a total.
-    private static let lastSeed: Int = -4
+    /// The figures that `discovery_totals` has for each service, beside the sum of each ``DiscoveryStop``. They share its
+    /// column `reason`. The raw values are stored: never renumber them.
+    enum Figure: Int, ColumnProxy {
+        /// The users that discovery has added or marked.
+        case discovered = -1
+        /// The sum of ``SkippedLists``.
+        case skippedRelations = -2
+        /// The users whose tasks a stop has withdrawn.
+        case stoppedUsers = -3
+        /// The run in which an operator has last added a seed.
+        case lastSeedRun = -4
+        /// See ``CrawlCounts/Reasons/reachedAgain``.
+        case reachedAgain = -5
+    }
+
     static let secondsPerDay: Int = 86_400
 
     var flow = Flow() { didSet { if flow != oldValue { isFlowChanged = true } } }
     /// Whether a ``ListReview`` is sending names.
     var isPaused: Bool = false
     private var isFlowChanged = false
+    /// A cache of ``freshSince(in:)``.
+    private var freshTimes: [ServiceName: Timestamp] = [:]
     private let context: ShardContext
     private let sql: StatementCache
 
@@ -59,6 +68,21 @@ final class DiscoveryLedger {
         guard isFlowChanged else { return }
         try context.store("discovery", flow)
         isFlowChanged = false
+    }
+
+    // MARK: Next month's crawl
+
+    /// The service's crawl reads a list again if that is older than this.
+    func freshSince(in service: ServiceName) throws -> Timestamp {
+        if let known = freshTimes[service] { return known }
+        let time: Timestamp = try context.load("freshSince/\(service)") ?? .never
+        freshTimes[service] = time
+        return time
+    }
+
+    func setFreshSince(_ time: Timestamp, in service: ServiceName) throws {
+        freshTimes[service] = time
+        try context.store("freshSince/\(service)", time)
     }
 
     // MARK: Budgets
@@ -103,8 +127,16 @@ final class DiscoveryLedger {
             list.owner, list.number, reason, context.now, count)
     }
 
+    /// Removes the record that entries of the list were left out for this reason. Returns whether there was one.
+    @discardableResult
+    func liftStop(_ reason: DiscoveryStop, of list: ListID, _ service: ServiceName) throws -> Bool {
+        let count = try removeStop(reason, from: list)
+        if count > 0 { try add(-count, leftOutFor: reason, of: service) }
+        return count > 0
+    }
+
     /// Returns the count that the stop had; 0 if there was none.
-    func removeStop(_ reason: DiscoveryStop, from list: ListID) throws -> Int {
+    private func removeStop(_ reason: DiscoveryStop, from list: ListID) throws -> Int {
         try sql.all(
             "DELETE FROM discovery_stops WHERE owner = ? AND list = ? AND reason = ? RETURNING count", list.owner,
             list.number, reason
@@ -126,19 +158,18 @@ final class DiscoveryLedger {
         }
     }
 
-    /// Counts entries that were left out, or discovered if `reason` is `nil`.
-    func addToTotal(_ reason: DiscoveryStop?, count: Int, of service: ServiceName) throws {
-        try add(count, toTotal: reason.map { Int($0.rawValue) } ?? Self.noStop, of: service)
+    // MARK: Totals
+
+    func add(_ count: Int, leftOutFor reason: DiscoveryStop, of service: ServiceName) throws {
+        try add(count, toTotal: Int(reason.rawValue), of: service)
     }
 
-    func addSkipped(_ relations: Int, of service: ServiceName) throws {
-        try add(relations, toTotal: Self.skipped, of: service)
+    func add(_ count: Int, to figure: Figure, of service: ServiceName) throws {
+        try add(count, toTotal: figure.rawValue, of: service)
     }
 
-    func addStopped(_ users: Int, of service: ServiceName) throws { try add(users, toTotal: Self.stopped, of: service) }
-
-    func noteSeed(inRun run: Int, of service: ServiceName) throws {
-        try sql.run("REPLACE INTO discovery_totals VALUES(?, ?, ?)", service.text, Self.lastSeed, run)
+    func set(_ figure: Figure, to value: Int, of service: ServiceName) throws {
+        try sql.run("REPLACE INTO discovery_totals VALUES(?, ?, ?)", service.text, figure, value)
     }
 
     private func add(_ count: Int, toTotal reason: Int, of service: ServiceName) throws {
@@ -150,13 +181,15 @@ final class DiscoveryLedger {
     func totals(of service: ServiceName) throws -> DiscoveryCounts {
         var totals = DiscoveryCounts()
         var crawl = CrawlCounts()
+        if context.version.includes(.taskReasons) { crawl.reasons = CrawlCounts.Reasons() }
         try sql.forEach("SELECT reason, count FROM discovery_totals WHERE service = ?", service) { row in
-            switch try row[0] as Int {
-            case Self.noStop: totals.discovered = try row[1]
-            case Self.skipped: totals.skippedRelations = try row[1]
-            case Self.stopped: crawl.stopped = try row.count(1)
-            case Self.lastSeed: crawl.lastSeedRun = try row.count(1)
-            default: try totals[row[0]] = row[1]
+            switch Figure(rawValue: try row[0]) {
+            case .discovered: totals.discovered = try row[1]
+            case .skippedRelations: totals.skippedRelations = try row[1]
+            case .stoppedUsers: crawl.stopped = try row.count(1)
+            case .lastSeedRun: crawl.lastSeedRun = try row.count(1)
+            case .reachedAgain: crawl.reasons?.reachedAgain = try row.count(1)
+            case nil: try totals[row[0]] = row[1]
             }
         }
         if context.version.includes(.discoveryPasses) { totals.crawl = crawl }

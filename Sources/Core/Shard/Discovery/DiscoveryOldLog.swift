@@ -9,7 +9,7 @@ import Values
 /// 2. Those keep the new ones as candidates, and ask for budget (`budgetAsked`).
 /// 3. They add as many as the budget allows (`budgetGranted`).
 /// 4. The list's shard records the outcome of each name (`settled`).
-struct OldLogDiscovery: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGraph {
+struct OldLogDiscovery: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
     /// Names that one shard has under way. It bounds the outboxes, their cache and the candidates.
     private static let window: Int = 2000
 
@@ -102,7 +102,7 @@ struct OldLogDiscovery: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
                     try discovery.leaveOut(count, of: list, reason, service)
                 }
             } else {
-                try ledger.addToTotal(nil, count: count, of: service)
+                try ledger.add(count, to: .discovered, of: service)
             }
         }
     }
@@ -180,7 +180,7 @@ struct OldLogDiscovery: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
         }
         owner.depth = depth
         try graph.lists.save(owner)
-        try discovery.followCurrentList(of: owner, again: true)
+        try discovery.followAgain(owner)
     }
 
     private func add(_ reference: UserReference, at depth: Int, for targets: [ServiceName]) throws {
@@ -196,8 +196,8 @@ struct OldLogDiscovery: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
         for service in targets {
             let marking = Marking(service: service, lane: .normal)
             guard let user = try users.find(reference.screenName) else { continue }
-            try datasets.noteOrder(for: user, in: service)
-            guard try marker.mark(user, marking, queues.queue(marking)) else { continue }
+            try OldLogUnwantedTasks(stores: stores).noteOrder(for: user, in: service)
+            guard try marker.mark(user, marking, queues.queue(marking), origin: .need) else { continue }
             try graph.lists.add(graph.ownerID(user.uid, service), depth: depth)
         }
     }

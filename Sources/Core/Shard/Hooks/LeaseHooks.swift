@@ -152,18 +152,26 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
         try held.collect(from: &bucket, after: lease, for: service, lane: tasks.lane(of: bucket.first))
     }
 
-    /// Datasets and stopped crawls look again at the tasks that have come back, and incomplete lists are dropped.
+    /// The tasks that have come back may have lost their reason meanwhile. Incomplete lists are dropped.
     func leaseEnded(_ lease: Lease, leaving bucket: Bucket) throws {
-        if bucket.state == .ready { datasets.noteReturn(of: bucket) }
-        if context.hasStoppedCrawl { try noteOpenTasks(in: bucket) }
+        if !context.version.includes(.taskReasons) {
+            if bucket.state == .ready { datasets.noteReturn(of: bucket) }
+            if context.hasStoppedCrawl { try unfinishedOwners(in: bucket).forEach(graph.noteWaiting) }
+        } else if lease.number <= graph.lastLeaseToReview {
+            for owner in try unfinishedOwners(in: bucket, withFailed: true) { graph.review(.task, of: owner) }
+        }
         try graph.leaseEnded(lease)
     }
 
     /// A task that was moved waits in another bucket.
-    private func noteOpenTasks(in bucket: Bucket) throws {
-        for position in bucket.outcomes.indices where bucket[position].isWaiting || bucket[position] == .moved {
-            guard let task = try tasks.table.task(bucket.first.advanced(by: position)) else { continue }
-            graph.noteWaiting(graph.ownerID(task.uid, tasks.service(of: task.key)))
+    private func unfinishedOwners(in bucket: Bucket, withFailed: Bool = false) throws -> [OwnerID] {
+        try bucket.outcomes.indices.compactMap { position in
+            let outcome = bucket[position]
+            let hasFailed = withFailed && outcome.failure != nil
+            guard outcome.isWaiting || outcome == .moved || hasFailed,
+                let task = try tasks.table.task(bucket.first.advanced(by: position))
+            else { return nil }
+            return graph.ownerID(task.uid, tasks.service(of: task.key))
         }
     }
 

@@ -2,11 +2,12 @@ import ShardMessages
 import Values
 
 /// The points at which datasets, lists, aliases and trust take part when users are added, marked or deleted.
-struct UserHooks: UsesUsers, UsesTasks, UsesDatasets, UsesGraph, UsesIdentities {
+struct UserHooks: UsesUsers, UsesDatasets, UsesGraph, UsesIdentities {
     let stores: Stores
 
     private var erasure: Erasure { Erasure(stores: stores) }
     private var steering: CrawlSteering { CrawlSteering(stores: stores) }
+    private var oldLog: OldLogCrawlSteering { OldLogCrawlSteering(stores: stores) }
     private var keys: UserKeys { UserKeys(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
     private var knownAnswers: KnownAnswerCalls { KnownAnswerCalls(stores: stores) }
@@ -27,40 +28,37 @@ struct UserHooks: UsesUsers, UsesTasks, UsesDatasets, UsesGraph, UsesIdentities 
     // MARK: A check is ordered
 
     /// An operator is about to mark users. Returns whether ``newUserMarked(_:in:)`` has anything to do.
-    func markingBegins(in service: ServiceName) throws -> Bool { try steering.beginSeeds(in: service) }
-
-    func newUserMarked(_ uid: Int64, in service: ServiceName) throws { try steering.makeSeed(uid, in: service) }
-
-    /// An operator wants the task, so it stays when no dataset needs it any more. A user without one becomes a seed.
-    func taskOrdered(for user: UserRow, in service: ServiceName) throws {
-        let mayCrawl = graph.isInUse || context.schema(of: service) == .users
-        if context.version.includes(.discoveryPasses), mayCrawl, try !tasks.isMarked(user, for: service) {
-            _ = try steering.beginSeeds(in: service)
-            try steering.makeSeed(user.uid, in: service)
-        }
-        try datasets.noteOrder(for: user, in: service)
+    func markingBegins(in service: ServiceName) throws -> Bool {
+        guard context.version.includes(.taskReasons) else { return try oldLog.beginSeeds(in: service) }
+        return try steering.beginSeeds(in: service)
     }
 
-    /// Discovery starts at depth 0 from a user that an operator has named, even if it was discovered before.
+    func newUserMarked(_ uid: Int64, in service: ServiceName) throws {
+        guard context.version.includes(.taskReasons) else { return _ = try oldLog.makeSeed(uid, in: service) }
+        try steering.saveSeed(uid, in: service)
+    }
+
+    /// A user that an operator has named is a seed, even if it was discovered before.
     ///
     /// - Returns: whether a crawl goes on from the user's stored result.
     func markOrdered(for user: UserRow, in service: ServiceName) throws -> Bool {
-        var goesOn = false
-        if context.version.includes(.discoveryPasses) {
-            goesOn =
-                try steering.makeSeed(user.uid, in: service) && tasks.isMarked(user, for: service)
-                && steering.takeUp(graph.ownerID(user.uid, service))
-        } else {
-            try OldLogDiscovery(stores: stores).lowerDepth(of: user.uid, in: service, to: 0)
-        }
-        try datasets.noteOrder(for: user, in: service)
-        return goesOn
+        guard context.version.includes(.taskReasons) else { return try oldLog.markOrdered(for: user, in: service) }
+        return try steering.makeSeed(user, in: service)
     }
 
-    /// The task of a user that an operator has named also stays when the list that brought the user is reverted.
-    func recheckOrdered(for user: UserRow, in service: ServiceName) throws {
-        if graph.isInUse, context.version.includes(.roots) { try users.mark(user.uid, .rechecked) }
-        try taskOrdered(for: user, in: service)
+    /// An operator marks all unmarked users, and the job has come to this user.
+    func markOfAllOrdered(for user: UserRow, isUnmarked: Bool, in service: ServiceName) throws {
+        guard context.version.includes(.taskReasons) else { return try oldLog.taskOrdered(for: user, in: service) }
+        guard isUnmarked else { return }
+        _ = try steering.beginSeeds(in: service)
+        _ = try steering.makeSeed(user, in: service)
+    }
+
+    /// A recheck makes no seed. Only old logs have something to do here.
+    func recheckOrdered(for user: UserRow, isNamed: Bool, in service: ServiceName) throws {
+        guard !context.version.includes(.taskReasons) else { return }
+        if isNamed, graph.isInUse, context.version.includes(.roots) { try users.mark(user.uid, .rechecked) }
+        try oldLog.taskOrdered(for: user, in: service)
     }
 
     // MARK: A user is deleted
@@ -87,7 +85,10 @@ struct UserHooks: UsesUsers, UsesTasks, UsesDatasets, UsesGraph, UsesIdentities 
         return Deletion(name: name, account: id, allNames: names)
     }
 
-    func tasksErased(of user: UserRow) throws { try datasets.userDeleted(user.uid) }
+    func tasksErased(of user: UserRow) throws {
+        try TaskReview(stores: stores).uncount(user)
+        try datasets.userDeleted(user.uid)
+    }
 
     func userDeleted(_ user: UserRow) throws { try erasure.deleteLists(of: user.uid) }
 

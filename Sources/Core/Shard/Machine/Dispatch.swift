@@ -108,6 +108,7 @@ extension OutboxEvent {
         case .contactsFiled: context.version.includes(.contacts)
         case .recovery: context.version.includes(.recoveryEvents)
         case .account: context.version.includes(.accounts)
+        case .review(.identified): context.version.includes(.taskReasons)
         case .measured, .rootChanged, .review: context.version.includes(.roots)
         }
     }

@@ -28,6 +28,10 @@ final class ShardContext {
     /// The highest run of any crawl, and whether any was ever stopped.
     private(set) var latestRun: Int = 0
     private(set) var hasStoppedCrawl: Bool = false
+    /// The services that answer none of the questions.
+    private(set) var otherServices: [Service] = []
+    /// For each service, the others whose lists can bring it tasks, directly or through further services.
+    private(set) var feeders: [ServiceName: [ServiceName]] = [:]
     private var services: [ServiceName: Service] = [:]
     private var downtime = Downtime()
     private var timeChanged = false
@@ -52,6 +56,13 @@ final class ShardContext {
     private func index() {
         version = VersionInForce(number: configuration.stateVersion)
         services = Dictionary(uniqueKeysWithValues: configuration.services.map { ($0.name, $0) })
+        otherServices = configuration.services.filter { Question(answeredBy: $0) == nil }
+        feeders = [:]
+        for source in configuration.services where source.state != .revoked {
+            for target in configuration.services.fed(by: source.name) where target != source.name {
+                feeders[target, default: []].append(source.name)
+            }
+        }
         latestRun = configuration.services.latestRun
         hasStoppedCrawl = configuration.services.contains { $0.runs.afterStop > 0 }
     }

@@ -30,10 +30,8 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
     var datasetCalls: DatasetCalls { DatasetCalls(stores: stores) }
     var datasetPasses: DatasetPasses { DatasetPasses(stores: stores) }
     private var marking: DatasetMarking { DatasetMarking(stores: stores) }
-    private var unwanted: UnwantedTasks { UnwantedTasks(stores: stores) }
     var acceptance: Acceptance { Acceptance(stores: stores) }
     private var discovery: Discovery { Discovery(stores: stores) }
-    private var withdrawals: Withdrawals { Withdrawals(stores: stores) }
 
     // Queries
     var leaseReader: LeaseReader { LeaseReader(stores: stores) }
@@ -71,18 +69,29 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
         if versionBrings(.departuresByTies) { datasetPasses.beginWhereTiesShowMembership() }
         if versionBrings(.downtime) { try restartWaits() }
         try trust.review(oldSampled.filter { !context.sampledServices.contains($0) })
-        try CrawlSteering(stores: stores).takeOrders(since: oldServices)
+        if versionBrings(.taskReasons) { try OldLogTasks(stores: stores).beginTakeover() }
+        if context.version.includes(.taskReasons) {
+            try CrawlSteering(stores: stores).takeOrders(since: oldServices)
+        } else {
+            try OldLogCrawlSteering(stores: stores).takeOrders(since: oldServices)
+        }
         leases.noteAllLive()
     }
 
     /// Does the work that follows every log entry.
     func finishEntry() throws {
-        try withdrawals.leasesEnded(graph.takeEndedLeases())
+        try OldLogWithdrawals(stores: stores).leasesEnded(graph.takeEndedLeases())
         try accountWork.finishEntry()
         for owner in graph.skipping { datasets.noteDoubt(about: owner.uid) }
         try marking.askAboutDoubted()
-        try unwanted.finishEntry()
-        try graphWork.finishEntry()
+        if context.version.includes(.taskReasons) {
+            try OldLogDiscovery(stores: stores).sendClaims()
+            try TaskReview(stores: stores).finishEntry()
+        } else {
+            try OldLogUnwantedTasks(stores: stores).finishEntry()
+            try OldLogDiscovery(stores: stores).sendClaims()
+            try OldLogListFollowing(stores: stores).finishEntry()
+        }
         try forming.formDue()
         try datasets.finishEntry(in: observations, datasetNeeds)
     }

@@ -6,6 +6,7 @@ package protocol ShardRules: Sendable {
     func apply(_ entry: CommandEnvelope, to machine: ShardMachine) throws -> Outcome
     func answer(_ query: Query, from machine: ShardMachine) throws -> QueryResult
     func mayCloseBucket(waiting: Int) -> Bool
+    var withdrawsTasksWithoutReason: Bool { get }
 }
 
 package struct StandardShardRules: ShardRules {
@@ -21,4 +22,6 @@ extension ShardRules {
 
     /// When a lease ends, its bucket stays open if any task still waits.
     package func mayCloseBucket(waiting: Int) -> Bool { waiting == 0 }
+
+    package var withdrawsTasksWithoutReason: Bool { true }
 }

@@ -166,8 +166,8 @@ extension UsesTasks {
         try stores.buckets.save(&bucket)
     }
 
-    /// Withdraws a task that a dataset had asked for, and recounts the user in its remaining datasets.
-    func withdrawDatasetTask(_ task: TaskStatus, of user: UserRow) throws {
+    /// Withdraws a task, and recounts the user in its datasets.
+    func withdrawAndRecount(_ task: TaskStatus, of user: UserRow) throws {
         try withdrawTask(task, of: user)
         stores.datasets.noteChange(ofUser: user.uid)
     }

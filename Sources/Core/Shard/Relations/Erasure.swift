@@ -23,7 +23,7 @@ struct Erasure: UsesUsers, UsesGraph {
 
     func deleteLists(of uid: Int64) throws {
         for owner in try graph.lists.owners(of: uid) {
-            try Discovery(stores: stores).liftLimits(of: owner)
+            try Discovery(stores: stores).ownerWillBeDeleted(owner)
             try graph.lists.delete(owner.id)
             try graph.crawl.setPaths([], of: owner.id)
             try graph.ledger.deleteStops(of: owner.id)

@@ -43,11 +43,16 @@ final class Graph {
     private let channels: Channels
     private let queues: TaskQueues
 
-    /// The owners whose current list may have changed in this log entry.
+    /// The leases up to this number may hold a task that has lost its reason. Those are reviewed when they end.
+    private(set) var lastLeaseToReview: Int64
+
+    /// What ``TaskReview`` must look at when this log entry ends.
+    private var reviews: [OwnerID: TaskReview.Scope] = [:]
+    /// Before state version 15: the owners whose current list may have changed in this log entry.
     private var changed: [OwnerID] = []
     /// The owners whose list may have become skipped, or stopped being skipped, in this log entry.
     private(set) var skipping: [OwnerID] = []
-    /// The owners whose task may have begun to wait in this log entry, although its crawl is stopped.
+    /// Before state version 15: the owners whose task may have begun to wait in this log entry, although its crawl is stopped.
     private var waiting: [OwnerID] = []
     /// The leases that have ended in this log entry.
     private var ended: [Lease] = []
@@ -69,6 +74,7 @@ final class Graph {
         candidates = OldLogCandidates(sql)
         skipped = SkippedLists(sql: sql, ledger: ledger)
         isInUse = try context.load("lists") ?? false
+        lastLeaseToReview = try context.load("leasesToReview") ?? 0
     }
 
     func key(_ name: ScreenName) -> NameKey { tombstones.key(name) }
@@ -86,6 +92,11 @@ final class Graph {
     func isBlocked(_ user: UserReference) throws -> Bool {
         try !deleted.isEmpty
             && [key(user.screenName), user.accountID.map(key)].contains { try $0.map(deleted.entry)?.isBlocked == true }
+    }
+
+    /// Whether a user that a list names must not be added, because it was deleted or blocked.
+    func refusesToDiscover(_ user: UserReference) throws -> Bool {
+        try hides(user.screenName, user.accountID) || isBlocked(user) || tombstones.generation(of: user.screenName) > 0
     }
 
     /// The service must have a queue.
@@ -154,9 +165,10 @@ final class Graph {
         }
     }
 
-    /// Records that a result for the owner has arrived. It may change the count of skipped lists.
+    /// Records that a result for the owner has arrived. It may change which lists lead on, and the count of skipped ones.
     func recordResult(for owner: OwnerID, isSkipped: Bool) throws {
         if try isSkipped || skipped.size(of: owner) != nil { noteSkipping(of: owner) }
+        review(.result, of: owner)
     }
 
     /// Stores a list after one of its parts was reported.
@@ -174,11 +186,36 @@ final class Graph {
         }
     }
 
-    func noteChange(of owner: OwnerID) { changed.append(owner) }
+    // MARK: What a log entry has changed
 
-    func noteSkipping(of owner: OwnerID) { if context.version.includes(.accounts) { skipping.append(owner) } }
+    /// Has the owner reviewed at the end of the log entry. Old logs have no reviews.
+    func review(_ scope: TaskReview.Scope, of owner: OwnerID) {
+        if context.version.includes(.taskReasons) { reviews[owner] = max(scope, reviews[owner] ?? scope) }
+    }
 
-    func noteWaiting(_ owner: OwnerID) { if context.hasStoppedCrawl { waiting.append(owner) } }
+    /// The owners that were noted since the last call, in their order.
+    func takeReviews() -> [(key: OwnerID, value: TaskReview.Scope)] {
+        reviews.isEmpty ? [] : exchange(&reviews, with: [:]).sorted { $0.key < $1.key }
+    }
+
+    func reviewLeases(upTo number: Int64) throws {
+        guard number > lastLeaseToReview else { return }
+        lastLeaseToReview = number
+        try context.store("leasesToReview", number)
+    }
+
+    func noteChange(of owner: OwnerID) {
+        if context.version.includes(.taskReasons) { review(.result, of: owner) } else { changed.append(owner) }
+    }
+
+    func noteSkipping(of owner: OwnerID) {
+        if context.version.includes(.accounts) { skipping.append(owner) }
+        review(.result, of: owner)
+    }
+
+    func noteWaiting(_ owner: OwnerID) {
+        if context.hasStoppedCrawl, !context.version.includes(.taskReasons) { waiting.append(owner) }
+    }
 
     func takeWaiting() -> [OwnerID] { waiting.isEmpty ? [] : exchange(&waiting, with: []) }
 

@@ -3,7 +3,7 @@ import ShardStore
 
 /// Work on lists that can be too long for one log entry.
 struct GraphJob {
-    /// In order of priority, but a stop goes before discovery. The raw values are stored: never renumber them.
+    /// In order of priority, but a new run goes before discovery, and the seeds before that. The raw values are stored: never renumber them.
     enum Kind: Int, ColumnProxy {
         /// Once, when lists come into use: finds the users that were deleted and added again before.
         case findReturnedUsers = 1
@@ -16,11 +16,16 @@ struct GraphJob {
         case followListAgain = 7
         /// Queues the lists of one service that a limit has stopped. It pauses while many wait.
         case findStoppedLists = 8
-        /// The same for the lists at which a new run of one service begins.
+        /// In state version 14: the same for the lists at which a new run of one service begins.
         case followEntrances = 9
-        /// Withdraws the tasks of a crawl that was stopped.
-        case withdrawStopped = 10
+        /// Reviews every owner when a run of one service begins. In state version 14, only a stop has it.
+        case beginRun = 10
+        /// Once, when state version 15 begins: gives every seed its row among the owners.
+        case recordSeeds = 11
     }
+
+    /// Stands for a service that has no number in this shard. It can still have asked for the tasks of others.
+    static let serviceWithoutTasks: Int64 = -1
 
     var kind: Kind
     /// A ``NameKey``, an ``OwnerID`` or the number of a service.
@@ -46,7 +51,9 @@ final class GraphJobs {
     private(set) var waitingLists: Int = 0
     /// The jobs that search for lists to follow.
     private(set) var searchCount: Int = 0
-    private(set) var stopCount: Int = 0
+    /// The jobs that begin a run.
+    private(set) var runCount: Int = 0
+    private(set) var isRecordingSeeds: Bool = false
     /// The waiting lists and the searches, by the number of their service.
     private var discoveryByService: [Int: Int] = [:]
 
@@ -108,7 +115,8 @@ final class GraphJobs {
     private func count(_ job: GraphJob, _ change: Int) {
         switch job.kind {
         case .findReturnedUsers, .announceDeletions, .eraseName, .eraseOwner, .dropList: erasureCount += change
-        case .withdrawStopped: stopCount += change
+        case .beginRun: runCount += change
+        case .recordSeeds: isRecordingSeeds = change > 0
         case .followList, .followListAgain:
             waitingLists += change
             discoveryByService[job.list.owner.service, default: 0] += change

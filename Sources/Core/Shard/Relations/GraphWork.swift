@@ -10,26 +10,8 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
     private var batches: DiscoveryBatches { DiscoveryBatches(stores: stores) }
     private var discovered: DiscoveredUsers { DiscoveredUsers(stores: stores) }
     private var steering: CrawlSteering { CrawlSteering(stores: stores) }
-    private var stops: CrawlStops { CrawlStops(stores: stores) }
     private var oldLog: OldLogDiscovery { OldLogDiscovery(stores: stores) }
     private var deleting: DeletingUsers { DeletingUsers(stores: stores) }
-
-    /// Hands the lists that this log entry has decided to discovery.
-    func finishEntry() throws {
-        try oldLog.sendClaims()
-        let changed: (lists: [OwnerID], skipping: [OwnerID]) = graph.takeChanged()
-        for id in changed.lists {
-            guard let owner = try graph.lists.owner(id) else { continue }
-            try discovery.liftOutdatedBudgetStops(of: owner)
-            try discovery.followCurrentList(of: owner)
-        }
-        for id in changed.skipping {
-            try discovery.countIfSkipped(id)
-            // The limit may have been raised while the list was leased.
-            try steering.askAgainIfSkipped(id)
-        }
-        for id in graph.takeWaiting() { try stops.withdrawIfStopped(id) }
-    }
 
     func apply(_ command: GraphCommand) throws -> Outcome {
         guard context.version.includes(.relationsAndTrust) else { return .refused(.notConfigured) }
@@ -45,6 +27,9 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
         case .discover(let service):
             guard graph.isInUse, let number = queues.services.firstIndex(of: service) else { break }
             try graph.jobs.save(GraphJob(kind: .findStoppedLists, subject: Int64(number)))
+        case .forgetSeed(let name, let service):
+            guard context.version.includes(.taskReasons) else { return .refused(.notConfigured) }
+            try steering.forgetSeed(name, in: service)
         }
         return .done
     }
@@ -76,7 +61,8 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
     private var firstRunnableKind: GraphJob.Kind? {
         if graph.jobs.erasureCount > 0 { return .findReturnedUsers }
         guard context.version.includes(.discoveryPasses) else { return oldLog.hasWork ? .followList : nil }
-        if graph.jobs.stopCount > 0 { return .withdrawStopped }
+        if graph.jobs.isRecordingSeeds { return .recordSeeds }
+        if graph.jobs.runCount > 0 { return .beginRun }
         let maySearch = !graph.ledger.isPaused && graph.jobs.waitingLists < Limits.listsQueuedAhead
         return graph.jobs.searchCount > 0 && maySearch ? .findStoppedLists : nil
     }
@@ -96,8 +82,12 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
                 case .dropList: try graph.visitChunks(of: job, &rows) { try erasure.drop(job.listNumber, from: $0) }
                 case .followList, .followListAgain: try oldLog.collect(job, into: &findings, &rows)
                 case .findStoppedLists: try discovery.findStoppedList(job, &rows)
-                case .followEntrances: try steering.followNextEntrance(job, &rows)
-                case .withdrawStopped: try stops.stopNextOwner(job, &rows)
+                case .followEntrances where !context.version.includes(.taskReasons):
+                    try OldLogCrawlSteering(stores: stores).followNextEntrance(job, &rows)
+                case .beginRun where !context.version.includes(.taskReasons):
+                    try OldLogCrawlStops(stores: stores).stopNextOwner(job, &rows)
+                case .followEntrances, .beginRun: try steering.reviewNextOwner(job, &rows)
+                case .recordSeeds: try OldLogTasks(stores: stores).recordSeeds(after: job.cursor, &rows)
                 }
             job.cursor = cursor ?? 0
             if cursor == nil { try graph.jobs.finish(job) } else { try graph.jobs.save(job) }

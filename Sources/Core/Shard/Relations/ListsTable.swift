@@ -3,7 +3,7 @@ import ShardMessages
 import ShardStore
 
 struct ListOwner {
-    /// The depth of a user that only a dataset asks about. It is above every `maxDepth`, so its lists discover nobody.
+    /// The depth of a user that no crawl has reached, such as a dataset's. It is above every `maxDepth`, so its lists discover nobody.
     static let outsideCrawl: Int = 2_000_000_000
 
     let id: OwnerID
@@ -22,7 +22,7 @@ struct StoredList: PackedRecord {
         case open = 0, complete = 1, dropped = 2
         /// Complete, and discovery has taken it up.
         case followed = 3
-        /// It was reverted, or its crawl was stopped, before discovery had sent all of its names.
+        /// Discovery had taken it up, but it leads nowhere now: it was replaced or reverted, or its run has ended.
         case interrupted = 4
     }
 
@@ -101,6 +101,11 @@ struct ListsTable {
         try sql.run("INSERT INTO list_owners VALUES(?1, ?2, 0, 0) ON CONFLICT DO UPDATE SET depth = ?2", id, depth)
     }
 
+    /// Adds an owner that no crawl has reached, unless it is there.
+    func addOutsideCrawl(_ id: OwnerID) throws {
+        try sql.run("INSERT OR IGNORE INTO list_owners VALUES(?, ?, 0, 0)", id, ListOwner.outsideCrawl)
+    }
+
     func delete(_ owner: OwnerID) throws {
         try sql.run("DELETE FROM list_owners WHERE id = ?", owner)
         try sql.run("DELETE FROM lists WHERE owner = ?", owner)
@@ -126,6 +131,12 @@ struct ListsTable {
     /// Whether any work of a lease that brought one of the owner's lists was ever reverted.
     func hasRevertedLease(_ owner: OwnerID) throws -> Bool {
         try sql.exists("SELECT 1 FROM lists CROSS JOIN revert_marks USING(lease) WHERE owner = ?", owner)
+    }
+
+    func followed(of owner: OwnerID) throws -> [StoredList] {
+        try sql.all(
+            "SELECT * FROM lists WHERE owner = ? AND state = ? ORDER BY number", owner, StoredList.State.followed,
+            read: Self.list)
     }
 
     func open(under lease: Int64) throws -> [StoredList] {

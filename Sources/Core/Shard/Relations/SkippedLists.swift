@@ -31,6 +31,6 @@ struct SkippedLists {
         guard size != before else { return }
         try sql.run("DELETE FROM skipped_lists WHERE owner = ?", owner)
         if let size { try sql.run("INSERT INTO skipped_lists VALUES(?, ?)", owner, size) }
-        try ledger.addSkipped((size ?? 0) - (before ?? 0), of: service)
+        try ledger.add((size ?? 0) - (before ?? 0), to: .skippedRelations, of: service)
     }
 }

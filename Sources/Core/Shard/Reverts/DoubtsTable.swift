@@ -65,6 +65,11 @@ final class DoubtsTable {
         try sql.run("DELETE FROM doubts WHERE uid = ? AND (target != '' OR ?)", uid, includingID)
     }
 
+    /// Removes the doubts about a user's id.
+    func clearID(of uid: Int64) throws {
+        if !isKnownToBeEmpty { try sql.run("DELETE FROM doubts WHERE uid = ? AND target = ''", uid) }
+    }
+
     private static func doubt(_ row: StoredRow) throws -> Doubt {
         try Doubt(uid: row[0], target: row.column(1).bytes.isEmpty ? nil : row[1] as ServiceName, source: row[2])
     }

@@ -20,7 +20,12 @@ struct ListReview: UsesChannels, UsesGraph {
         }
     }
 
-    private typealias Mail = [ServiceName: [ShardID: [UserReference]]]
+    /// The entries that one step has read, by their shards.
+    private struct Mail {
+        var listed: [ServiceName: [ShardID: [UserReference]]] = [:]
+        /// Those of valid lists that lead nowhere. They speak only for the ids.
+        var identified: [ShardID: [UserReference]] = [:]
+    }
 
     let stores: Stores
 
@@ -36,7 +41,7 @@ struct ListReview: UsesChannels, UsesGraph {
     /// One bounded step. Returns whether the stage is finished in this shard.
     func step(_ progress: inout Progress, of revert: RevertID) throws -> Bool {
         guard progress.stage != .withdrawing else { return try withdrawals.step(of: revert) }
-        var mail: Mail = [:]
+        var mail = Mail()
         var rows: Int = 0
         while rows < Limits.rowsPerEntry, let next = progress.owner {
             guard let owner = try graph.lists.firstOwner(from: next) else {
@@ -50,13 +55,17 @@ struct ListReview: UsesChannels, UsesGraph {
             (progress.owner, progress.chunk) = (chunk == nil ? owner.id.next : owner.id, chunk ?? 0)
         }
         let doubter: RevertID? = progress.stage == .doubting ? revert : nil
-        for (service, parts) in mail.sorted(by: { $0.key < $1.key }) {
+        for (service, parts) in mail.listed.sorted(by: { $0.key < $1.key }) {
             for (shard, users) in parts.sorted(by: { $0.key < $1.key }) {
                 channels.emit(.review(.listed(users, service, doubtedBy: doubter)), to: shard)
                 graph.ledger.flow.inFlight += users.count
             }
         }
-        return progress.owner == nil && mail.isEmpty
+        for (shard, users) in mail.identified.sorted(by: { $0.key < $1.key }) {
+            channels.emit(.review(.identified(users)), to: shard)
+            graph.ledger.flow.inFlight += users.count
+        }
+        return progress.owner == nil && mail.listed.isEmpty && mail.identified.isEmpty
     }
 
     /// Sorts an owner's next entries by their shards. Returns the next chunk, or `nil` after the last.
@@ -70,24 +79,43 @@ struct ListReview: UsesChannels, UsesGraph {
             try stage == .claiming || graph.lists.hasRevertedLease(owner.id),
             let history = try ListHistory(owner, in: lists)
         else { return nil }
-        // A list may have been followed before `maxDepth` was lowered.
-        let ignoresDepth: Bool = stage == .doubting && context.version.includes(.discoveryPasses)
-        let numbers: [Int] = try (1...owner.lists).filter { number in
-            let id: ListID = ListID(owner: owner.id, number: number)
-            let state: StoredList.State? = try graph.lists.list(id)?.state
-            return try (state == .followed || state == .interrupted)
-                && (ignoresDepth || !graph.ledger.hasStop(.maxDepth, on: id))
-                && history.counts(number) == (stage == .claiming)
-        }
+        let (listing, identifying) = try numbersOfLists(of: owner, history, in: stage)
         defer { rows += owner.lists * Limits.rowsPerListHistory }
-        guard !numbers.isEmpty else { return nil }
+        guard !listing.isEmpty || !identifying.isEmpty else { return nil }
         return try graph.visitChunks(of: job, &rows) { chunk in
-            for form in chunk.entries.lazy.flatMap(\.forms) where numbers.contains(where: form.lists.contains) {
+            for form in chunk.entries.lazy.flatMap(\.forms) {
                 guard let name = form.name ?? form.account.map({ ScreenName(id: $0) }) else { continue }
-                mail[history.service.name, default: [:]][context.shard(of: name), default: []].append(
-                    UserReference(screenName: name, accountID: form.account))
+                let user = UserReference(screenName: name, accountID: form.account)
+                if listing.contains(where: form.lists.contains) {
+                    mail.listed[history.service.name, default: [:]][context.shard(of: name), default: []].append(user)
+                } else if form.account != nil, identifying.contains(where: form.lists.contains) {
+                    mail.identified[context.shard(of: name), default: []].append(user)
+                }
             }
         }
+    }
+
+    /// The owner's lists that a stage reads: those whose users it doubts or claims, and those of which it claims only the ids.
+    private func numbersOfLists(of owner: ListOwner, _ history: ListHistory, in stage: ReviewStage) throws
+        -> (listing: [Int], identifying: [Int])
+    {
+        var numbers: (listing: [Int], identifying: [Int]) = ([], [])
+        for number in 1...owner.lists {
+            let id = ListID(owner: owner.id, number: number)
+            let state = try graph.lists.list(id)?.state
+            guard state == .followed || state == .interrupted, try history.counts(number) == (stage == .claiming) else {
+                continue
+            }
+            // A list may have been followed before `maxDepth` was lowered.
+            let ignoresDepth = stage == .doubting && context.version.includes(.discoveryPasses)
+            let isWithinDepth = try ignoresDepth || !graph.ledger.hasStop(.maxDepth, on: id)
+            if stage == .claiming, context.version.includes(.taskReasons), state != .followed || !isWithinDepth {
+                numbers.identifying.append(number)
+            } else if isWithinDepth {
+                numbers.listing.append(number)
+            }
+        }
+        return numbers
     }
 
     /// Takes the events that are not about the stages.
@@ -95,6 +123,9 @@ struct ListReview: UsesChannels, UsesGraph {
         switch event {
         case .listed(let users, let service, let revert):
             try withdrawals.take(users, of: service, doubtedBy: revert)
+            channels.emit(.review(.taken(users.count)), to: source)
+        case .identified(let users):
+            try withdrawals.claimIDs(of: users)
             channels.emit(.review(.taken(users.count)), to: source)
         case .taken(let count): graph.ledger.flow.inFlight = max(0, graph.ledger.flow.inFlight - count)
         case .budgetReturned(let service, let count): try graph.ledger.refund(count, to: service)

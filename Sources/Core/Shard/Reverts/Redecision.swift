@@ -5,7 +5,9 @@ import Values
 ///
 /// A task that loses its verdict opens again in its old bucket. The other clients' observations are stored with that
 /// bucket, so they still count.
-struct Redecision: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesDatasets, UsesIdentities {
+struct Redecision: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesDatasets, UsesGraph,
+    UsesIdentities
+{
     /// A bucket with changes that are not saved yet.
     private struct Edit {
         var bucket: Bucket
@@ -59,6 +61,10 @@ struct Redecision: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
             identities.noteRedecision(of: user.user.uid)
         }
         replaceVerdict(user.current.verdict, by: current.verdict, of: user.user.uid, in: pass.service)
+        // Without crawls and datasets, every task is an order.
+        if graph.isInUse || datasets.wasEverUsed {
+            graph.review(.result, of: graph.ownerID(user.user.uid, pass.service))
+        }
         guard let task = observed.last, let first = task.bucket, var edit = try takeEdit(of: first, &pass) else {
             return
         }

@@ -31,7 +31,7 @@ private struct RevertJob: PackedRecord {
 /// any leader can continue them.
 ///
 /// Finished jobs stay. They make a repeated order harmless, and they say whose work is distrusted.
-final class RevertJobs: UsesTasks, UsesQueues, UsesObservations, UsesChannels, UsesTrust {
+final class RevertJobs: UsesTasks, UsesObservations, UsesChannels, UsesTrust {
     /// `turn` orders the unfinished jobs. `revert` is 0 for distrusted work.
     static let tables = """
         CREATE TABLE revert_jobs(
@@ -171,7 +171,7 @@ final class RevertJobs: UsesTasks, UsesQueues, UsesObservations, UsesChannels, U
             // needed.
             let needed: Int = (crew.hasRoot || isCrewSmall) && crew.quarantined.contains(lease.client) ? 2 : 1
             let isUnconfirmed: Bool = others.count < needed && !others.contains(where: \.row.isFinal)
-            if isUnconfirmed { _ = try marker.recheck(user.user, marking, queues.queue(marking)) }
+            if isUnconfirmed { try marker.repeatCheck(of: user.user, marking, origin: .doubt) }
         }
     }
 

@@ -1,23 +1,19 @@
 import ShardMessages
 import Values
 
-/// Withdraws the waiting tasks and the id of a discovered user that is no longer in any valid list, and restores them
-/// if it is listed again.
+/// Takes the paths and the id from a discovered user that is no longer in any valid list. Its waiting tasks then have no
+/// reason, and ``TaskReview`` withdraws them. A list that names the user later discovers it anew.
 ///
 /// The user stays, as an unmarked one, and so do all results.
-struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoubts, UsesChannels, UsesDatasets,
-    UsesGraph
-{
-    /// The value of `revert` for a task that is leased now. It is withdrawn only when the lease ends, so that it is
-    /// never leased twice.
-    private static let afterLease: Int64 = 0
-
+struct Withdrawals: UsesUsers, UsesTasks, UsesDoubts, UsesChannels, UsesGraph {
     let stores: Stores
 
-    private var lists: ListSource { ListSource(stores: stores) }
-    private var marker: TaskMarker { TaskMarker(stores: stores) }
     private var keys: UserKeys { UserKeys(stores: stores) }
     private var found: FoundIdentities { FoundIdentities(stores: stores) }
+    private var paths: CrawlPaths { CrawlPaths(stores: stores) }
+    private var reasons: TaskReasons { TaskReasons(stores: stores) }
+    private var oldLog: OldLogWithdrawals { OldLogWithdrawals(stores: stores) }
+    private var isOldLog: Bool { !context.version.includes(.taskReasons) }
 
     func take(_ listed: [UserReference], of service: ServiceName, doubtedBy revert: RevertID?) throws {
         var restored: Int64 = 0
@@ -25,7 +21,7 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoub
             guard let user = try keys.find(listed: entry).row else { continue }
             guard let revert else {
                 try claim(user, as: entry.accountID)
-                if user.marks.contains(.withdrawn), try markAgain(user) { restored += 1 }
+                if isOldLog, user.marks.contains(.withdrawn), try oldLog.markAgain(user) { restored += 1 }
                 continue
             }
             let isOfID: Bool = user.marks.contains(.listedID) && user.account == entry.accountID
@@ -48,23 +44,20 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoub
         try doubts.clear(user.uid, includingID: account == user.account)
     }
 
+    /// Notes that valid lists give these users their ids, although those lists lead nowhere.
+    func claimIDs(of listed: [UserReference]) throws {
+        for entry in listed {
+            guard let account = entry.accountID, let user = try keys.find(listed: entry).row else { continue }
+            if account == user.past.withdrawnID { try found.restoreListedID(of: user) }
+            if account == user.account { try doubts.clearID(of: user.uid) }
+        }
+    }
+
     /// The services for which the user may have been discovered. The settings may have changed since, to stop a flood.
-    private func services(of user: UserRow) throws -> [ServiceName] {
+    func services(of user: UserRow) throws -> [ServiceName] {
         try graph.lists.owners(of: user.uid).compactMap { graph.service(of: $0.id) }.filter {
             $0.state != .revoked
         }.map(\.name)
-    }
-
-    /// Queues the user's withdrawn tasks again, unless their crawl is stopped. Returns whether there were any.
-    private func markAgain(_ user: UserRow) throws -> Bool {
-        try services(of: user).count { service in
-            guard let current = try users.find(uid: user.uid),
-                let last = try tasks.latest(of: current, service: service), try tasks.isWithdrawn(last, of: current),
-                try !CrawlPaths(stores: stores).isStopped(graph.ownerID(user.uid, service))
-            else { return false }
-            let marking: Marking = Marking(service: service, lane: .normal)
-            return try marker.recheck(current, marking, queues.queue(marking))
-        } > 0
     }
 
     /// Withdraws one batch of the tasks and ids that only reverted lists support. Returns `true` when none are left.
@@ -74,18 +67,7 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoub
         return due.isEmpty
     }
 
-    /// Withdraws the tasks that have waited for these leases to end.
-    func leasesEnded(_ leases: [Lease]) throws {
-        for lease in leases where !doubts.isKnownToBeEmpty {
-            for task in try tasks.table.tasks(from: lease.first, count: lease.count) {
-                let due: [Doubt] = try doubts.all(
-                    about: task.uid, in: tasks.service(of: lease.first), of: Self.afterLease)
-                if !due.isEmpty { try withdraw(due, of: Self.afterLease) }
-            }
-        }
-    }
-
-    private func withdraw(_ due: [Doubt], of revert: Int64) throws {
+    func withdraw(_ due: [Doubt], of revert: Int64) throws {
         var refunds: [ServiceName: Int64] = [:]
         for doubt in due {
             try doubts.remove(doubt, of: revert)
@@ -94,17 +76,9 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoub
                 try found.withdrawListedID(of: user)
                 continue
             }
-            guard let task = try discoveredTask(of: user, in: target) else { continue }
-            guard task.state != .leased else {
-                try doubts.add(user.uid, target.text, Self.afterLease, doubt.source)
-                continue
-            }
-            if !user.marks.contains(.withdrawn),
-                DiscoveryLedger.day(of: user.added) == DiscoveryLedger.day(of: context.now)
-            {
-                refunds[doubt.source, default: 0] += 1
-            }
-            try withdrawTask(task, of: user)
+            let isRefunded =
+                try isOldLog ? oldLog.withdraw(doubt, about: user, in: target) : takePaths(from: user, in: target)
+            if isRefunded { refunds[doubt.source, default: 0] += 1 }
         }
         for (service, count) in refunds.sorted(by: { $0.key < $1.key }) {
             channels.emit(.review(.budgetReturned(service, count)), to: .budgets)
@@ -112,16 +86,36 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoub
         try doubts.checkIfEmpty()
     }
 
-    /// The user's waiting or failed task, if only discovery has asked for it and it has no verdict.
-    private func discoveredTask(of user: UserRow, in service: ServiceName) throws -> TaskStatus? {
-        guard !user.marks.contains(.rechecked), let last = try tasks.latest(of: user, service: service),
-            case let status = try tasks.status(of: last),
-            status.outcome.isWaiting || status.state == .failed,
-            let owner = try graph.lists.owner(graph.ownerID(user.uid, service)), owner.depth > 0,
-            owner.depth != ListOwner.outsideCrawl,
-            try !datasets.isInUse || datasets.tables.accounts(of: user.uid).isEmpty,
-            try Findings(of: user, for: service, in: observations).decision == nil
-        else { return nil }
-        return status
+    /// Takes back the present paths that lists have given the user. Returns whether the budget gets the user back.
+    private func takePaths(from user: UserRow, in name: ServiceName) throws -> Bool {
+        guard let service = context.service(name) else { return false }
+        let before = try paths.paths(of: user, in: service)
+        let after = before.map { path in
+            let isTaken = !path.isSeed && paths.isPresent(path, in: service)
+            return isTaken ? CrawlPath(source: path.source, run: CrawlPath.reverted, depth: path.depth) : path
+        }
+        guard after != before else { return false }
+        let id = graph.ownerID(user.uid, name)
+        try paths.save(after, of: id, in: name)
+        graph.review(.result, of: id)
+
+        let check = try reasons.latestCheck(of: user, in: service)
+        guard let task = check.task, check.findings.decision == nil, try reasons.reason(for: check) == nil else {
+            return false
+        }
+        // An invented account must not stay among the failed ones either.
+        if task.state == .failed { try withdrawAndRecount(task, of: user) }
+        // A user has taken budget once, however many services it was found for.
+        return try hasTakenTodaysBudget(user) && !wasTakenBack(user, before: id)
+    }
+
+    private func wasTakenBack(_ user: UserRow, before id: OwnerID) throws -> Bool {
+        try graph.lists.owners(of: user.uid).contains {
+            try $0.id != id && paths.paths(of: $0).contains(where: \.isReverted)
+        }
+    }
+
+    func hasTakenTodaysBudget(_ user: UserRow) -> Bool {
+        !user.marks.contains(.withdrawn) && DiscoveryLedger.day(of: user.added) == DiscoveryLedger.day(of: context.now)
     }
 }

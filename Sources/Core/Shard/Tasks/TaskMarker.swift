@@ -2,34 +2,63 @@ import ShardMessages
 import Values
 
 /// Gives a user a task: its first one for a service, another one, or an urgent one in place of a normal one.
-struct TaskMarker: UsesTasks, UsesQueues, UsesBuckets {
+struct TaskMarker: UsesTasks, UsesQueues, UsesBuckets, UsesDatasets, UsesGraph {
     let stores: Stores
 
     /// Marks one user; an urgent mark raises a waiting task.
     ///
     /// - Returns: whether the user was not marked before.
-    func mark(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
+    func mark(_ user: UserRow, _ marking: Marking, _ queue: Int, origin: TaskOrigin) throws -> Bool {
         if let key = try tasks.latest(of: user, service: marking.service) {
-            if try tasks.isWithdrawn(key, of: user) { return try recheck(user, marking, queue) }
-            if marking.lane == .urgent { try raise(key, user: user) }
+            if try tasks.isWithdrawn(key, of: user) { return try recheck(user, marking, queue, origin: origin) }
+            try join(key, of: user, marking, origin: origin)
             return false
         }
-        try tasks.add(for: user, to: queue, replacing: .unmarked)
+        if context.version.includes(.taskReasons), context.schema(of: marking.service) == .users {
+            try graph.lists.addOutsideCrawl(graph.ownerID(user.uid, marking.service))
+        }
+        try tasks.add(for: user, to: queue, replacing: .unmarked, origin: origin)
         return true
     }
 
     /// - Returns: whether a new task was made; otherwise one is under way.
-    func recheck(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
+    func recheck(_ user: UserRow, _ marking: Marking, _ queue: Int, origin: TaskOrigin) throws -> Bool {
         guard let last = try tasks.latest(of: user, service: marking.service) else {
-            return try mark(user, marking, queue)
+            return try mark(user, marking, queue, origin: origin)
         }
         let status = try tasks.status(of: last)
         guard !status.outcome.isWaiting else {
-            if marking.lane == .urgent { try raise(last, user: user) }
+            try join(last, of: user, marking, origin: origin)
             return false
         }
-        try tasks.add(for: user, to: queue, replacing: status.state)
+        try tasks.add(for: user, to: queue, replacing: status.state, origin: origin)
         return true
+    }
+
+    /// Checks a user again because its last check cannot stand. An operator's order passes on to the new task. Any other
+    /// is withdrawn at the end of the log entry, unless a dataset or a crawl has the user.
+    func repeatCheck(of user: UserRow, _ marking: Marking, origin: TaskOrigin) throws {
+        var origin = origin
+        if context.version.includes(.taskReasons), let service = context.service(marking.service),
+            try TaskReasons(stores: stores).latestCheck(of: user, in: service).origin == .order
+        {
+            origin = .order
+        }
+        _ = try recheck(user, marking, queues.queue(marking), origin: origin)
+        graph.review(.task, of: graph.ownerID(user.uid, marking.service))
+    }
+
+    /// Lets a second request share the user's latest task.
+    private func join(_ key: TaskKey, of user: UserRow, _ marking: Marking, origin: TaskOrigin) throws {
+        if context.version.includes(.taskReasons), origin != .need {
+            let earlier = try tasks.origin(of: key)
+            if earlier != .order, earlier != origin {
+                try tasks.table.setOrigin(origin, of: key)
+                datasets.noteChange(ofUser: user.uid)
+                graph.review(.task, of: graph.ownerID(user.uid, marking.service))
+            }
+        }
+        if marking.lane == .urgent { try raise(key, user: user) }
     }
 
     /// Moves a waiting task from the normal to the urgent lane. A leased task must not be leased twice, so it moves
@@ -59,6 +88,6 @@ struct TaskMarker: UsesTasks, UsesQueues, UsesBuckets {
     /// Appends the urgent task that replaces a moved one.
     func appendUrgent(_ user: UserRow, _ service: ServiceName, replacing old: TaskState) throws {
         let queue = try queues.queue(Marking(service: service, lane: .urgent))
-        try tasks.add(for: user, to: queue, replacing: old)
+        try tasks.add(for: user, to: queue, replacing: old, origin: nil)
     }
 }

@@ -49,6 +49,9 @@ struct ServiceCounts: Equatable, PackedRecord {
     var failed = 0
     /// Users by their current verdict, at the verdict's raw value.
     var byVerdict = Verdict.zeroCounts
+    /// The waiting lists that only datasets need. Their users have the mark ``UserMarks/onlyForDatasets(_:)``. It is stored
+    /// in a row of its own.
+    var onlyForDatasets: Int = 0
 
     /// For `unmarked`, which is the state of a withdrawn task, only changes have a meaning.
     subscript(state: TaskState) -> Int {
@@ -92,6 +95,7 @@ final class TaskQueues {
     private(set) var services: [ServiceName] = []
     private var changedQueues: Set<Int> = []
     private var changedServices: Set<ServiceName> = []
+    private var changedForDatasets: Set<ServiceName> = []
 
     /// The position of a service in ``services``. The service must have a queue.
     func number(of service: ServiceName) -> Int { services.firstIndex(of: service) ?? 0 }
@@ -114,7 +118,10 @@ final class TaskQueues {
             ids[queue.role, default: [:]][queue.marking] = queue.id
         }
         for queue in all where !services.contains(queue.service) { services.append(queue.service) }
-        for service in services { counts[service] = try context.load("counts/\(service)") }
+        for service in services {
+            counts[service] = try context.load("counts/\(service)")
+            counts[service]?.onlyForDatasets = try context.load("onlyForDatasets/\(service)") ?? 0
+        }
     }
 
     subscript(id: Int) -> TaskQueue {
@@ -172,6 +179,11 @@ final class TaskQueues {
         }
     }
 
+    func countOnlyForDatasets(_ tasks: Int, in service: ServiceName) {
+        count(service) { $0.onlyForDatasets += tasks }
+        changedForDatasets.insert(service)
+    }
+
     /// Counts the leased tasks that a report has finished. Both lists are indexed by the verdicts' raw values.
     func finish(with verdicts: [Int], replacing replaced: [Int], in service: ServiceName) {
         let finished: Int = verdicts.reduce(0, +)
@@ -193,6 +205,10 @@ final class TaskQueues {
         for service in changedServices.sorted() {
             try context.store("counts/\(service)", counts[service] ?? ServiceCounts())
         }
+        for service in changedForDatasets.sorted() {
+            try context.store("onlyForDatasets/\(service)", counts[service]?.onlyForDatasets ?? 0)
+        }
+        changedForDatasets = []
         changedQueues = []
         changedServices = []
     }

@@ -32,10 +32,27 @@ enum TaskMark: Int64, ColumnProxy {
     case waiting = 0, moved = 1, deleted = 2, withdrawn = 3
 }
 
+/// Who has asked for a check. The raw values are stored: never renumber them.
+enum TaskOrigin: Int64 {
+    /// An operator. That is a reason until the check is done.
+    case order = 1
+    /// A dataset or a crawl that lacked a result.
+    case need = 2
+    /// The check repeats one whose result is in doubt. Datasets and crawls need it although they have that result.
+    case doubt = 3
+}
+
+extension TaskState {
+    /// Whether the task is neither finished nor withdrawn.
+    var isWaiting: Bool { self == .pending || self == .bucketed || self == .leased }
+}
+
 struct Task {
     var key: TaskKey
     var uid: Int64
     var mark: TaskMark
+    /// `nil` for a task that continues a moved one, and before state version 15.
+    var origin: TaskOrigin?
     /// The user's previous task, of any service.
     var previous: TaskKey?
 }

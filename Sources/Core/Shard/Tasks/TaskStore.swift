@@ -27,14 +27,16 @@ final class TaskStore {
     func lane(of key: TaskKey) -> Lane { queues[key.queue].lane }
 
     /// Gives a user a pending task, in place of its last one of that service, which is in the state `old`.
-    func add(for user: UserRow, to queue: Int, replacing old: TaskState) throws {
-        try users.setLast(append(uid: user.uid, to: queue, previous: user.last), of: user)
+    func add(for user: UserRow, to queue: Int, replacing old: TaskState, origin: TaskOrigin?) throws {
+        try users.setLast(append(uid: user.uid, to: queue, previous: user.last, origin: origin), of: user)
         queues.move(1, from: old, to: .pending, in: queues[queue].service)
     }
 
     /// Appends a task to a queue, without counting it: it only changes its bucket, or the caller counts many at once.
+    ///
+    /// - Parameter origin: `nil` if the task continues a moved one.
     @discardableResult
-    func append(uid: Int64, to id: Int, previous: TaskKey?) throws -> TaskKey {
+    func append(uid: Int64, to id: Int, previous: TaskKey?, origin: TaskOrigin?) throws -> TaskKey {
         var queue = queues[id]
         let key = TaskKey(queue: id, number: queue.next)
         if queue.next == 0 { try hooks.queueGetsFirstTask(of: queue.service) }
@@ -42,7 +44,8 @@ final class TaskStore {
             try table.arrived(key, at: context.now)
             queue.lastArrival = context.now
         }
-        try table.append(key, uid: uid, previous: previous)
+        try table.append(
+            key, uid: uid, previous: previous, origin: context.version.includes(.taskReasons) ? origin : nil)
         hooks.taskAdded(for: uid)
         queue.next += 1
         queue.waiting += 1
@@ -64,6 +67,16 @@ final class TaskStore {
             case .waiting, nil: .waiting
             }
         return TaskStatus(key: key, bucket: nil, outcome: outcome)
+    }
+
+    /// Who has asked for the check that a task belongs to; `nil` if it is from before state version 15.
+    func origin(of key: TaskKey) throws -> TaskOrigin? {
+        var task = try table.task(key)
+        while task?.origin == nil, let earlier = try self.task(before: task), try status(of: earlier).outcome == .moved
+        {
+            task = try table.task(earlier)
+        }
+        return task?.origin
     }
 
     /// The user's latest task of a service.

@@ -8,11 +8,15 @@ struct TasksTable {
         CREATE INDEX tasks_turns ON tasks(uid, previous) WHERE previous >> 40 != key >> 40;
         """
 
+    /// The column `mark` has the ``TaskMark`` in its lowest bits, and the ``TaskOrigin`` above them.
+    private static let markBits: Int64 = 4
+    private static let markMask: Int64 = 1 << markBits - 1
+
     let sql: StatementCache
     let queues: TaskQueues
 
-    func append(_ key: TaskKey, uid: Int64, previous: TaskKey?) throws {
-        try sql.run("INSERT INTO tasks VALUES(?, ?, 0, ?)", key, uid, previous)
+    func append(_ key: TaskKey, uid: Int64, previous: TaskKey?, origin: TaskOrigin?) throws {
+        try sql.run("INSERT INTO tasks VALUES(?, ?, ?, ?)", key, uid, Self.column(for: origin), previous)
     }
 
     func task(_ key: TaskKey) throws -> Task? { try sql.first("SELECT * FROM tasks WHERE key = ?", key, read: task) }
@@ -43,8 +47,14 @@ struct TasksTable {
     }
 
     func mark(_ key: TaskKey, _ mark: TaskMark) throws {
-        try sql.run("UPDATE tasks SET mark = ? WHERE key = ?", mark, key)
+        try sql.run("UPDATE tasks SET mark = mark & ? | ? WHERE key = ?", ~Self.markMask, mark, key)
     }
+
+    func setOrigin(_ origin: TaskOrigin, of key: TaskKey) throws {
+        try sql.run("UPDATE tasks SET mark = mark & ? | ? WHERE key = ?", Self.markMask, Self.column(for: origin), key)
+    }
+
+    private static func column(for origin: TaskOrigin?) -> Int64 { (origin?.rawValue ?? 0) << markBits }
 
     /// Records the arrival time of `key` and the following tasks of its queue.
     func arrived(_ key: TaskKey, at: Timestamp) throws { try sql.run("INSERT INTO arrivals VALUES(?, ?)", key, at) }
@@ -57,6 +67,11 @@ struct TasksTable {
     }
 
     private func task(_ row: StoredRow) throws -> Task {
-        try Task(key: row[0], uid: row[1], mark: row[2], previous: queues.optionalKey(in: row, at: 3))
+        let column: Int64 = try row[2]
+        let (mark, origin) = (TaskMark(rawValue: column & Self.markMask), TaskOrigin(rawValue: column >> Self.markBits))
+        try row.require(mark != nil && (origin != nil || column >> Self.markBits == 0), at: 2)
+        return try Task(
+            key: row[0], uid: row[1], mark: mark ?? .waiting, origin: origin,
+            previous: queues.optionalKey(in: row, at: 3))
     }
 }

@@ -48,18 +48,32 @@ final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations {
         return try batch.count { [work = job.work] user in
             guard user.name?.platform == platform else { return false }
             switch work {
-            case .markUnmarked:
-                try hooks.taskOrdered(for: user, in: marking.service)
-                return try marker.mark(user, marking, queue)
-            case .recheck(let moment):
-                guard let key = try tasks.latest(of: user, service: marking.service),
-                    try !tasks.status(of: key).outcome.isWaiting,
-                    let deciding = try observations.currentVerdict(upTo: key, service: marking.service).sources.last,
-                    deciding.at < moment
-                else { return false }
-                try hooks.taskOrdered(for: user, in: marking.service)
-                return try marker.recheck(user, marking, queue)
+            case .markUnmarked: return try markIfUnmarked(user, marking, queue)
+            case .recheck(let moment): return try recheck(user, ifOlderThan: moment, marking, queue)
             }
         }
     }
+
+    private func markIfUnmarked(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
+        let isUnmarked = try !tasks.isMarked(user, for: marking.service)
+        try hooks.markOfAllOrdered(for: user, isUnmarked: isUnmarked, in: marking.service)
+        // The order is not about the others, but an urgent one raises their tasks.
+        return try marker.mark(user, marking, queue, origin: isUnmarked ? .order : .need)
+    }
+
+    private func recheck(_ user: UserRow, ifOlderThan moment: Timestamp, _ marking: Marking, _ queue: Int) throws
+        -> Bool
+    {
+        guard let key = try tasks.latest(of: user, service: marking.service),
+            try !oldLogPassesOverWaitingTasks || !tasks.status(of: key).outcome.isWaiting,
+            let deciding = try observations.currentVerdict(upTo: key, service: marking.service).sources.last,
+            deciding.at < moment
+        else { return false }
+        try hooks.recheckOrdered(for: user, isNamed: false, in: marking.service)
+        return try marker.recheck(user, marking, queue, origin: .order)
+    }
+
+    // MARK: Old logs
+
+    private var oldLogPassesOverWaitingTasks: Bool { !context.version.includes(.taskReasons) }
 }

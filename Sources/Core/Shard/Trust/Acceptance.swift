@@ -20,7 +20,7 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
 
     var hasWork: Bool { !trust.reviews.isEmpty }
 
-    /// Reviews the next buckets of unconfirmed results, including those whose users have failed.
+    /// Reviews the next buckets of unconfirmed results, including those whose users have failed or were withdrawn.
     func step() throws {
         var rows: Int = 0
         while rows < Limits.rowsPerEntry, let next = trust.reviews.first {
@@ -82,8 +82,10 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     }
 
     private func unconfirmedPositions(in bucket: Bucket) -> [Int] {
-        bucket.outcomes.indices.filter {
-            bucket[$0].isWaiting && !bucket[$0].isMismatched || bucket[$0].failure == .noAgreement
+        bucket.outcomes.indices.filter { position in
+            let outcome = bucket[position]
+            if outcome == .withdrawn { return context.version.includes(.taskReasons) }
+            return outcome.isWaiting ? !outcome.isMismatched : outcome.failure == .noAgreement
         }
     }
 

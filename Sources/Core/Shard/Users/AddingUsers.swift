@@ -40,7 +40,7 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
                 tally.added += 1
                 if isUnsuitable { tally.unsuitable += 1 }
                 if let queue {
-                    try tasks.append(uid: uid, to: queue, previous: nil)
+                    try tasks.append(uid: uid, to: queue, previous: nil, origin: .order)
                     if notesNewUsers { try hooks.newUserMarked(uid, in: queues[queue].service) }
                     fresh += 1
                     tally.marked += 1
@@ -59,7 +59,7 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
             if isUnsuitable { tally.unsuitable += 1 }
             guard let marking, let queue else { continue }
             let goesOn = try hooks.markOrdered(for: user, in: marking.service)
-            if try marker.mark(user, marking, queue) {
+            if try marker.mark(user, marking, queue, origin: .order) {
                 tally.marked += 1
             } else if !goesOn, context.version.includes(.discoveryPasses), try hasEnded(marking.service, for: user) {
                 tally.checkedBefore += 1
@@ -87,7 +87,7 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
                 continue
             }
             _ = try hooks.markOrdered(for: user, in: marking.service)
-            if try marker.mark(user, marking, queue) { tally.marked += 1 } else { tally.already += 1 }
+            if try marker.mark(user, marking, queue, origin: .order) { tally.marked += 1 } else { tally.already += 1 }
         }
         return .marked(tally)
     }
@@ -107,8 +107,12 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
                 tally.unsuitable.append(name)
                 continue
             }
-            try hooks.recheckOrdered(for: user, in: marking.service)
-            if try marker.recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }
+            try hooks.recheckOrdered(for: user, isNamed: true, in: marking.service)
+            if try marker.recheck(user, marking, queue, origin: .order) {
+                tally.requeued += 1
+            } else {
+                tally.running += 1
+            }
         }
         return .rechecked(tally)
     }

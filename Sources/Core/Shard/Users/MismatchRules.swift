@@ -128,7 +128,7 @@ struct MismatchRules: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases,
             guard status.state == .failed || wasMissing || isOtherAccount, context.refusal(for: marking) == nil,
                 let current = try users.find(uid: user.uid)
             else { continue }
-            _ = try marker.recheck(current, marking, try queues.queue(marking))
+            try marker.repeatCheck(of: current, marking, origin: .doubt)
         }
     }
 }

@@ -20,12 +20,14 @@ package struct UserMarks: OptionSet, Sendable {
     static let listedID: UserMarks = UserMarks(rawValue: 32)
     /// One of its tasks was withdrawn, now or earlier.
     static let withdrawn: UserMarks = UserMarks(rawValue: 64)
-    /// An operator has asked for a recheck of this user, so a revert does not withdraw its task.
+    /// An operator has asked for a recheck of this user, in any service, before state version 15.
     static let rechecked: UserMarks = UserMarks(rawValue: 128)
     /// The user may have rows that are ``RowBinding/unbound``.
     static let unboundRows: UserMarks = UserMarks(rawValue: 0x100)
-    /// An operator or a crawl has asked for its latest task, so that no dataset withdraws it.
+    /// An operator or a crawl has asked for its latest task. It speaks only of tasks without a ``TaskOrigin``.
     package static func ordered(_ question: Question) -> UserMarks { UserMarks(rawValue: 0x200 << question.number) }
-    /// The user's task was leased when the last dataset that needed it was removed.
+    /// The user's task was leased when the last dataset that needed it was removed, before state version 15.
     package static func leftBehind(_ question: Question) -> UserMarks { UserMarks(rawValue: 0x1000 << question.number) }
+    /// The user's list waits, but is no work of a crawl. ``ServiceCounts/onlyForDatasets`` counts these marks.
+    static func onlyForDatasets(_ question: Question) -> UserMarks { UserMarks(rawValue: 0x8000 << question.number) }
 }

@@ -84,24 +84,40 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
                 }
             if let found, last.map({ $0.at < found.at }) ?? true { last = found }
         }
+        for found in try checksOfOtherServices(of: user, asOf: asOf) where last.map({ $0.at < found.at }) ?? true {
+            last = found
+        }
         return last
+    }
+
+    /// The last check of each service that is not built in, if it has shown whether the account is there.
+    ///
+    /// A checker of one's own may not see that an account has opted out. So it can show only that an account is gone.
+    func checksOfOtherServices(of user: UserRow, asOf: Timestamp? = nil) throws -> [Observation] {
+        guard context.version.includes(.taskReasons) else { return [] }
+        return try context.otherServices.compactMap { service in
+            guard service.platform == user.name?.platform, queues.services.contains(service.name),
+                let last = try Findings(of: user, for: service.name, asOf: asOf, in: observations)
+                    .lastDecision(where: { $0.row.verdict != .unknown })
+            else { return nil }
+            return !service.settings.ownChecker || QuestionAnswer(presenceIn: last).isAbsent ? last : nil
+        }
     }
 
     /// Whether no check had found the user's account by that time. The account that was found later may have had
     /// another name then.
     func isUnidentified(_ user: UserRow, at time: Timestamp) throws -> Bool {
-        try user.marks.contains(.foundID)
-            && Question.allCases.allSatisfy {
-                try observations.findings(of: user, on: $0, asOf: time).lastDecision {
-                    ![.nonexistent, .unknown].contains($0.row.verdict)
-                }
-                    == nil
-            }
+        guard user.marks.contains(.foundID) else { return false }
+        return try queues.services.allSatisfy { service in
+            let findings = try Findings(of: user, for: service, asOf: time, in: observations)
+            return try findings.lastDecision { ![.nonexistent, .unknown].contains($0.row.verdict) } == nil
+        }
     }
 
-    /// Whether the last answer to any question, also that of an alias, says that the account has opted out.
+    /// Whether the last answer of any service, also that of an alias, says that the account has opted out.
     func hasOptedOut(_ user: UserRow) throws -> Bool {
-        try Question.allCases.contains {
+        if try checksOfOtherServices(of: user).contains(where: \.row.details.isOptedOut) { return true }
+        return try Question.allCases.contains {
             try latestAnswer(to: $0, about: user, observations.findings(of: user, on: $0)).flags.contains(.optedOut)
         }
     }
@@ -136,21 +152,32 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
         return try graph.lists.list(ListID(owner: graph.ownerID(user.uid, service), number: number))?.size
     }
 
-    /// The users that are marked for a service, or for any, with their answers. In order of arrival.
+    /// Whether the user is marked for the service, or has a result from before its task was withdrawn.
+    private func wasAsked(_ user: UserRow, by service: ServiceName) throws -> Bool {
+        if try tasks.isMarked(user, for: service) { return true }
+        return try user.marks.contains(.withdrawn) && Findings(of: user, for: service, in: observations).decision != nil
+    }
+
+    /// The users that a service has asked about, or any, with their answers. In order of arrival.
     func askedAccounts(_ service: ServiceName?, asOf: Timestamp?, _ page: Page) throws -> Listing<AccountAnswer> {
         let after: Int64 = min(max(0, page.cursor(Int64.self) ?? 0), users.nextUID)
         let limit: Int = min(max(1, page.limit), Limits.rowsPerEntry)
         let rows: [UserRow] = try users.users(after + 1...Int64.max, limit: limit)
         let items: [AccountAnswer] = try rows.compactMap { user in
             guard let platform = user.name?.platform, user.last != nil,
-                try service.map({ try tasks.isMarked(user, for: $0) }) ?? true,
+                try service.map({ try wasAsked(user, by: $0) }) ?? true,
                 asOf.map({ user.added <= $0 }) ?? true
             else { return nil }
-            let asked: [Question] = try Question.allCases.filter {
-                try tasks.isMarked(user, for: $0.service(on: platform))
+            let asked: [Question] = try Question.allCases.filter { try wasAsked(user, by: $0.service(on: platform)) }
+            guard asked.isEmpty else { return try answer(about: user, to: asked, asOf: asOf) }
+
+            guard try context.otherServices.contains(where: { try wasAsked(user, by: $0.name) }) else { return nil }
+            var answer = try answer(about: user, to: [], asOf: asOf)
+            if let last = try lastCheck(of: user, asOf: asOf) {
+                answer?.flags.formUnion(
+                    last.flags.union(last.verdict.flatMap { AnswerFlag(rawValue: $0.name) }.map { [$0] } ?? []))
             }
-            guard !asked.isEmpty || !user.marks.contains(.withdrawn) else { return nil }
-            return try answer(about: user, to: asked, asOf: asOf)
+            return answer
         }
         return Listing(items: items, next: rows.count == limit ? rows.last?.uid.encoded() : nil)
     }

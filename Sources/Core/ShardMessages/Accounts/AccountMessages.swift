@@ -182,14 +182,17 @@ package enum AccountQuery: Hashable, Sendable, Coded {
     case pointedAt(uid: Int64, for: ScreenName)
     /// Asks every shard which account its follower and following lists last showed under the name.
     case listed(ScreenName)
+    /// Asks the key's shard whether that user is a seed of the service. If so, the answer has the key.
+    case seed(ScreenName, ServiceName)
 
-    private enum Tag: UInt8, CaseTag { case named = 1, pointedAt = 2, listed = 3 }
+    private enum Tag: UInt8, CaseTag { case named = 1, pointedAt = 2, listed = 3, seed = 4 }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .named(let name): writer.put(Tag.named, name)
         case .pointedAt(let uid, let name): writer.put(Tag.pointedAt, uid, name)
         case .listed(let name): writer.put(Tag.listed, name)
+        case .seed(let key, let service): writer.put(Tag.seed, key, service)
         }
     }
 
@@ -198,6 +201,7 @@ package enum AccountQuery: Hashable, Sendable, Coded {
         case .named: self = try .named(reader.take())
         case .pointedAt: self = try .pointedAt(uid: reader.take(), for: reader.take())
         case .listed: self = try .listed(reader.take())
+        case .seed: self = try .seed(reader.take(), reader.take())
         }
     }
 }

@@ -148,6 +148,7 @@ extension Command {
         case .addKnown(_, let service), .graph(.discover(let service)):
             Needs(version: StateVersion.relationsAndTrust, service: service)
         case .graph(.block), .graph(.remove), .graph(.adopt): Needs(version: StateVersion.relationsAndTrust)
+        case .graph(.forgetSeed(_, let service)): Needs(version: StateVersion.taskReasons, service: service)
         case .dataset(let command): Needs(version: command.stateVersion)
         case .skipEvents: Needs(version: StateVersion.recoveryEvents)
         case .inboxes, .outboxesDelivered: Needs(version: StateVersion.sharedDeliveries)

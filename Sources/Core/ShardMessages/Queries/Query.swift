@@ -321,6 +321,7 @@ extension Query {
         case .batchNames, .standings, .usedUpBudgets: Needs(version: StateVersion.discoveryPasses)
         case .mayGrant: Needs(version: StateVersion.grantPreviews)
         case .job: Needs(version: StateVersion.longHistories)
+        case .account(.seed(_, let service)): Needs(version: StateVersion.taskReasons, service: service)
         case .account: Needs(version: StateVersion.accounts)
         case .audit(.origin(let name, let service, _)) where name.isID: .users([name], service: service)
         case .audit(.origin(_, let service, _)): Needs(version: StateVersion.relationsAndTrust, service: service)

@@ -39,17 +39,22 @@ package struct ShardCounts: Hashable, Sendable, PackedRecord {
         counts.possiblyRenamed = try coder.next(\.possiblyRenamed)
         counts.byVerdict = try coder.next(\.byVerdict)
         let (isWaiting, hasLists, hasSkipped, hasCrawl): (UInt8, UInt8, UInt8, UInt8) = (1, 2, 4, 8)
+        let hasReasons: UInt8 = 16
         let head: UInt8 = try coder.next {
             isWaiting.when($0.oldestWaiting != nil) | hasLists.when($0.discovery != nil)
                 | hasSkipped.when($0.discovery?.skippedRelations ?? 0 > 0) | hasCrawl.when($0.discovery?.crawl != nil)
+                | hasReasons.when($0.discovery?.crawl?.reasons != nil)
         }
-        try coder.require(head < hasSkipped || (head < 2 * hasCrawl && head.has(hasLists)), "flags")
+        try coder.require(head < hasSkipped || (head < 2 * hasReasons && head.has(hasLists)), "flags")
+        try coder.require(head.has(hasCrawl) || !head.has(hasReasons), "flags")
         counts.oldestWaiting = try coder.next(if: head.has(isWaiting), \.oldestWaiting)
         counts.discovery = try coder.next(if: head.has(hasLists), \.discovery)
         let skipped: Int? = try coder.next(if: head.has(hasSkipped), \.discovery?.skippedRelations)
         counts.discovery?.skippedRelations = skipped ?? 0
         let crawl: CrawlCounts? = try coder.next(if: head.has(hasCrawl), \.discovery?.crawl)
         counts.discovery?.crawl = crawl
+        let reasons: CrawlCounts.Reasons? = try coder.next(if: head.has(hasReasons), \.discovery?.crawl?.reasons)
+        counts.discovery?.crawl?.reasons = reasons
         return counts
     }
 }

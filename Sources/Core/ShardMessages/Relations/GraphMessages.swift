@@ -2,7 +2,7 @@ import Coding
 import HashRing
 import Values
 
-/// An operator's changes to lists. All but the last are steps of deleting a name.
+/// An operator's changes to lists. The first three are steps of deleting a name.
 package enum GraphCommand: Hashable, Sendable, Coded {
     /// Sets whether imports refuse the name, and the other names and the id of its deleted account.
     case block(ScreenName, Bool)
@@ -13,8 +13,10 @@ package enum GraphCommand: Hashable, Sendable, Coded {
     /// Follows the lists again that `maxDepth` or `dailyBudget` has stopped. For every shard. From state version 14 on, an
     /// operator begins a new run instead; see ``CrawlRuns``.
     case discover(ServiceName)
+    /// The user with this key is no seed of the service any more. For the key's shard.
+    case forgetSeed(ScreenName, ServiceName)
 
-    private enum Tag: UInt8, CaseTag { case block = 1, remove = 2, adopt = 3, discover = 4 }
+    private enum Tag: UInt8, CaseTag { case block = 1, remove = 2, adopt = 3, discover = 4, forgetSeed = 5 }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
@@ -22,6 +24,7 @@ package enum GraphCommand: Hashable, Sendable, Coded {
         case .remove(let name): writer.put(Tag.remove, name)
         case .adopt(let state): writer.put(Tag.adopt, state)
         case .discover(let service): writer.put(Tag.discover, service)
+        case .forgetSeed(let key, let service): writer.put(Tag.forgetSeed, key, service)
         }
     }
 
@@ -31,6 +34,7 @@ package enum GraphCommand: Hashable, Sendable, Coded {
         case .remove: self = try .remove(reader.take())
         case .adopt: self = try .adopt(reader.take())
         case .discover: self = try .discover(reader.take())
+        case .forgetSeed: self = try .forgetSeed(reader.take(), reader.take())
         }
     }
 }

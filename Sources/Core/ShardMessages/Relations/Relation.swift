@@ -158,6 +158,12 @@ package struct DiscoveryCounts: Hashable, Sendable, PackedRecord {
         set { leftOut[Int(reason.rawValue)] = newValue }
     }
 
+    /// What a sum over all shards shows for a reason.
+    package func shown(_ reason: DiscoveryStop) -> Int {
+        guard reason == .alreadyMarked else { return self[reason] }
+        return max(0, self[reason] - (crawl?.reasons?.reachedAgain ?? 0))
+    }
+
     package mutating func add(_ other: DiscoveryCounts) {
         underWay += other.underWay
         discovered += other.discovered

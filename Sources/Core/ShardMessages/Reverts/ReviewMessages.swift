@@ -7,7 +7,7 @@ import Values
 package enum ReviewStage: Int, Hashable, Sendable, CaseIterable, CodedByProxy {
     /// The users of lists that no longer count are put in doubt.
     case doubting = 1
-    /// The users of lists that count are taken out of doubt, and brought back if they were withdrawn.
+    /// The users of lists that count are taken out of doubt.
     case claiming = 2
     /// What is still in doubt is withdrawn.
     case withdrawing = 3
@@ -24,16 +24,23 @@ package enum ReviewEvent: Hashable, Sendable, Coded {
     case finished(RevertOrder, ReviewStage)
     /// Entries of a service's lists, for the shard of these users. With a revert they are doubted, and without one claimed.
     case listed([UserReference], ServiceName, doubtedBy: RevertID?)
-    /// The answer to that, with the number of users.
+    /// Entries of valid lists that lead nowhere. They claim only the ids. From state version 15 on.
+    case identified([UserReference])
+    /// The answer to either, with the number of users.
     case taken(Int)
     /// To the shard of the budgets: this many users that were discovered today are withdrawn, or if it is negative, back.
     case budgetReturned(ServiceName, Int64)
 
     /// The approximate number of rows that the event touches.
-    package var rows: Int { if case .listed(let users, _, _) = self { users.count } else { 1 } }
+    package var rows: Int {
+        switch self {
+        case .listed(let users, _, _), .identified(let users): users.count
+        case .wanted, .begin, .finished, .taken, .budgetReturned: 1
+        }
+    }
 
     private enum Tag: UInt8, CaseTag {
-        case wanted = 1, begin = 2, finished = 3, listed = 4, taken = 5, budgetReturned = 6
+        case wanted = 1, begin = 2, finished = 3, listed = 4, taken = 5, budgetReturned = 6, identified = 7
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -42,6 +49,7 @@ package enum ReviewEvent: Hashable, Sendable, Coded {
         case .begin(let order, let stage): writer.put(Tag.begin, order, stage)
         case .finished(let order, let stage): writer.put(Tag.finished, order, stage)
         case .listed(let users, let service, let revert): writer.put(Tag.listed, users, service, revert)
+        case .identified(let users): writer.put(Tag.identified, users)
         case .taken(let count): writer.put(Tag.taken, count)
         case .budgetReturned(let service, let count): writer.put(Tag.budgetReturned, service, count)
         }
@@ -53,6 +61,7 @@ package enum ReviewEvent: Hashable, Sendable, Coded {
         case .begin: self = try .begin(reader.take(), reader.take())
         case .finished: self = try .finished(reader.take(), reader.take())
         case .listed: self = try .listed(reader.take(), reader.take(), doubtedBy: reader.take())
+        case .identified: self = try .identified(reader.take())
         case .taken: self = try .taken(reader.take())
         case .budgetReturned: self = try .budgetReturned(reader.take(), reader.take())
         }

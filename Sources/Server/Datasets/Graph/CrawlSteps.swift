@@ -5,12 +5,14 @@ import Values
 /// The part of a ``FollowCollection`` that gives each node its `depth` and `list`.
 ///
 /// The depth is found by a breadth-first search over the graph's own edges. So it is right for accounts that are no users,
-/// and after renames, reverts and deletions.
+/// and after renames, reverts and deletions. Only an account that another service has found brings a depth with it, because
+/// that service's edges may be missing from the graph.
 struct CrawlSteps {
     static let tables: String = """
         CREATE TABLE asked(mention INTEGER, outgoing INTEGER, state INTEGER, origin INTEGER);
         CREATE TABLE states(label TEXT, outgoing INTEGER, state INTEGER, origin INTEGER, PRIMARY KEY(label, outgoing))
             WITHOUT ROWID;
+        CREATE TABLE entrances(depth INTEGER, mention INTEGER, PRIMARY KEY(depth, mention)) WITHOUT ROWID;
         CREATE TABLE depths(id INTEGER PRIMARY KEY, label TEXT UNIQUE, depth INTEGER);
         """
 
@@ -22,9 +24,13 @@ struct CrawlSteps {
     private var sql: StatementCache { directory.sql }
 
     func add(_ list: AskedList) throws {
+        let mention = try directory.add(list.owner)
         try sql.run(
-            "INSERT INTO asked VALUES(?, ?, ?, ?)", directory.add(list.owner), list.direction == .followings,
-            Int(list.state.rawValue), Int(list.origin.rawValue))
+            "INSERT INTO asked VALUES(?, ?, ?, ?)", mention, list.direction == .followings, Int(list.state.rawValue),
+            Int(list.origin.rawValue))
+        if let depth = list.entranceDepth {
+            try sql.run("INSERT OR IGNORE INTO entrances VALUES(?, ?)", depth, mention)
+        }
     }
 
     /// Call it when the mentions have their labels, and before there are edges.
@@ -54,12 +60,21 @@ struct CrawlSteps {
         let hasListsOfFollowers = try hasListsOfFollowers
         // The accounts of one depth have consecutive ids.
         var first = 1
-        while let last: Int = try sql.value("SELECT max(id) FROM depths"), first <= last {
+        var depth: Int? = 0
+        while let present = depth {
+            try sql.run(
+                """
+                INSERT OR IGNORE INTO depths(label, depth)
+                SELECT label, depth FROM entrances CROSS JOIN mentions ON id = mention WHERE depth = ?
+                """, present)
+            let last: Int = try sql.value("SELECT max(id) FROM depths") ?? 0
             for start in stride(from: first, through: last, by: Self.listsAtOnce) {
                 try step(from: start...min(last, start + Self.listsAtOnce - 1), alsoBackward: hasListsOfFollowers)
                 try Task.checkCancellation()
                 await Task.yield()
             }
+            depth =
+                try first <= last ? present + 1 : sql.value("SELECT min(depth) FROM entrances WHERE depth > ?", present)
             first = last + 1
         }
     }

@@ -176,11 +176,13 @@ extension Endpoints {
         }
     }
 
-    private func names(_ users: [String]) throws(MalformedCall) -> [ScreenName] {
+    private func names(_ users: [String]) throws(MalformedCall) -> [ScreenName] { try names(users, inField: "users") }
+
+    func names(_ users: [String], inField list: String) throws(MalformedCall) -> [ScreenName] {
         guard users.count <= CommonLimits.usersPerRequest else { throw .tooManyUsers }
         return try users.indices.map { index throws(MalformedCall) in
             guard let name = ScreenName(typed: users[index]) else {
-                let field = "users[\(index)]"
+                let field = "\(list)[\(index)]"
                 throw MalformedCall(.invalidFields("\(field) must be \(ScreenName.writtenFormat).", field: field))
             }
             return name
@@ -196,7 +198,8 @@ extension Endpoints {
         guard let service, let registry = environment.registry(),
             let status = CrawlStatus(of: service, counts, in: registry)
         else { return answer }
-        answer.discovery?.running = status.isRunning
+        answer.discovery?.running = status.state == .running
+        if status.state == .stopped(isWithdrawing: true) { answer.discovery?.withdrawing = true }
         answer.discovery?.secondsLeft = status.secondsLeft(at: now)
         answer.discovery?.status = status.sentence(at: now)
         return answer
@@ -221,7 +224,7 @@ extension Counts {
                 $0.underWay = found.underWay
                 $0.discovered = found.discovered
                 if found.skippedRelations > 0 { $0.skippedRelations = found.skippedRelations }
-                $0.leftOut = DiscoveryStop.allCases.reduce(into: [:]) { $0[$1.name] = found[$1] }
+                $0.leftOut = DiscoveryStop.allCases.reduce(into: [:]) { $0[$1.name] = found.shown($1) }
                 $0.running = false
                 $0.stopped = found.crawl?.stopped ?? 0
             }

@@ -21,36 +21,10 @@ extension Endpoints {
             Route(PauseService.self) { try await setState(of: $0.name, to: .paused, $1) },
             Route(ResumeService.self) { try await setState(of: $0.name, to: .active, $1) },
             Route(RevokeService.self) { try await setState(of: $0.name, to: .revoked, $1) },
-            Route(DiscoverUsers.self, handler: discover),
-            Route(StopCrawl.self, handler: stop),
+            Route(DiscoverUsers.self, handler: discover).withOptionalBody,
+            Route(StopCrawl.self, handler: stop).withOptionalBody,
         ]
     }
-
-    /// For a service without lists, it does nothing.
-    private func discover(_ operation: DiscoverUsers, _ call: Call) async throws -> Done {
-        let registry = try await call.run(RegistryReadCall())
-        if registry.stateVersion >= StateVersion.discoveryPasses, registry.service(operation.name)?.schema == .users {
-            _ = try await call.run(RegistryCall.steerCrawl(of: operation.name, .discover))
-        } else {
-            try await call.run(BroadcastCall(.graph(.discover(operation.name))))
-        }
-        return Done()
-    }
-
-    /// Answers when the tasks are withdrawn. In a very large crawl that goes on after the answer.
-    private func stop(_ operation: StopCrawl, _ call: Call) async throws -> API.Service {
-        let service = try await call.run(RegistryCall.steerCrawl(of: operation.name, .stop))
-        let deadline = ContinuousClock.now + Self.stopPatience.total
-        // The stop is in force, so it is no failure if a shard cannot be read.
-        while ContinuousClock.now < deadline, let counts = try? await call.run(QueryCall.counts(of: operation.name)),
-            counts.discovery?.ownUnderWay ?? 0 > 0
-        {
-            try await Task.sleep(for: Self.stopPatience.pause)
-        }
-        return API.Service(service)
-    }
-
-    private static let stopPatience: (total: Duration, pause: Duration) = (.seconds(5), .milliseconds(50))
 
     private func set(_ operation: SetService, _ call: Call) async throws -> Answer {
         let given = operation.change
@@ -78,7 +52,7 @@ extension Endpoints {
 }
 
 extension API.Service {
-    fileprivate init(_ service: Values.Service) {
+    init(_ service: Values.Service) {
         self.init()
         name = service.name.text
         schema = service.schema.rawValue

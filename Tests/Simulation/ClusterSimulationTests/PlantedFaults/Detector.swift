@@ -37,6 +37,7 @@ extension PlantedFault {
         case .loseIncoming: "both directions"
         case .deleteInOneShard: "deletion"
         case .loseDiscoveries, .forgetDepth, .forgetReceipts, .forgetGrants: "discovery"
+        case .keepUnwantedTasks: "I26"
         case .revertTooLittle, .ignoreUndo: "revert"
         case .openUnasked: "violated: a file opens only"
         case .loseRows: "datasets: in an export"
@@ -70,7 +71,7 @@ extension PlantedFault {
             .random("crawl", .shortened(.crawl))
         case .forgetReceipts, .forgetGrants:
             Detector(name: "InterruptedCrawl", lastSeed: 10) { try InterruptedCrawl(seed: $0, fault: $1).run() }
-        case .loseRows: .random("datasets", .shortened(.datasets))
+        case .loseRows, .keepUnwantedTasks: .random("datasets", .shortened(.datasets))
         case .dropNameless, .trustOlderLists, .forgetNewNames, .deleteOneName, .keepRevertedIDs:
             .random("accounts", .shortened(.accounts))
         case .forgetChanges, .trustShortReadings, .keepTitle, .ignoreRevisions, .forgetMarks, .expireTiesEarly:

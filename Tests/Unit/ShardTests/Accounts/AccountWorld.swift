@@ -104,8 +104,7 @@ final class AccountWorld {
     func readList(of user: String, by volunteer: Volunteer? = nil, _ change: (inout ReportedResult) -> Void = { _ in })
         throws
     {
-        try shards.add([user], mark: nil)
-        try crawl.apply(.recheck([name(user)], Marking(service: .followings, lane: .normal)), at: user)
+        try crawl.order(user, in: .followings)
         try work(volunteer, .followings, change)
     }
 

@@ -9,6 +9,7 @@ enum AccountSample {
 
     static let queries: [AccountQuery] = [
         .named(name("id:5~3")), .pointedAt(uid: .max, for: name("a")), .listed(name("a")),
+        .seed(name("a"), .followings),
     ]
 
     static var matches: [AccountMatches] {

@@ -16,6 +16,7 @@ enum RevertSample {
         .wanted(order), .begin(order, .doubting), .finished(order, .withdrawing), .taken(Sample.tally),
         .listed([UserReference(screenName: Sample.longName)], Sample.service, doubtedBy: id),
         .listed([], Sample.service, doubtedBy: nil), .budgetReturned(Sample.service, 3),
+        .identified([UserReference(screenName: Sample.longName)]),
     ]
 
     static let queries: [AuditQuery] = [

@@ -41,6 +41,17 @@ extension Shards {
         return record.id
     }
 
+    /// The same for a dataset with terms.
+    @discardableResult
+    func addDataset(_ rows: [String], under change: DatasetChange) throws -> DatasetID {
+        var record = try store(rows)
+        let terms = DatasetTerms(change, at: now)
+        (record.terms, record.questions) = (terms, terms.questions)
+        for shard in ids { while try step(.adoptUnder(terms, record.id, .normal), at: shard).next != nil {} }
+        try step(.publish(record, replacing: false))
+        return record.id
+    }
+
     @discardableResult
     func recheck(_ id: DatasetID, olderThan moment: Timestamp = Timestamp(milliseconds: .max)) throws -> Int {
         var requeued = 0

@@ -86,8 +86,13 @@ final class Shards {
     private(set) var services: [Service] = []
 
     /// Stops or continues a crawl, as the registry would.
-    func steer(_ name: ServiceName, _ order: CrawlRuns.Order, reaching shards: [ShardID]? = nil) throws {
+    func steer(
+        _ name: ServiceName, _ order: CrawlRuns.Order, freshSince: Timestamp? = nil, reaching shards: [ShardID]? = nil
+    ) throws {
         let run = services.latestRun + 1
+        if order == .discover, stateVersion >= StateVersion.taskReasons {
+            services.continueCrawls(fedBy: name, in: run, freshSince: freshSince)
+        }
         try configure(name, reaching: shards) { $0.runs.begin(run, by: order) }
     }
 
@@ -139,6 +144,12 @@ final class Shards {
             }
             #expect(try replica.query(.digest) == query(.digest, of: id))
         }
+    }
+
+    /// Checks I26 in the shards that have no job left.
+    func expectReasonsForTasks(sourceLocation: SourceLocation = #_sourceLocation) throws {
+        let violations = try ids.flatMap { try machine($0).violationsOfTaskReasons() ?? [] }
+        #expect(violations == [], sourceLocation: sourceLocation)
     }
 
     func advance(seconds: Int) { now = now.adding(seconds: seconds) }

@@ -42,11 +42,19 @@ final class Crawl {
         ReportedResult(screenName: name(user), verdict: verdict, list: ListPart())
     }
 
-    /// Adds or rechecks a user and leases it, a second later.
+    /// Adds a user as a seed, or rechecks it if it is marked.
+    func order(_ user: String, in service: ServiceName) throws {
+        let isMarked = try shards.user(user)?.tasks.contains { $0.service == service && $0.state != .unmarked } == true
+        // Before state version 15 the recheck made the seed, and recorded logs have it so.
+        let needsMark = !isMarked && shards.stateVersion >= StateVersion.taskReasons
+        try shards.add([user], mark: needsMark ? .normal : nil, service: service)
+        try apply(.recheck([name(user)], Marking(service: service, lane: .normal)), at: user)
+    }
+
+    /// Orders a user's list and leases it, a second later.
     func lease(_ user: String, to volunteer: Volunteer? = nil) throws -> LeaseRecord {
         shards.advance(seconds: 1)
-        try shards.add([user], mark: nil)
-        try apply(.recheck([name(user)], Marking(service: service, lane: .normal)), at: user)
+        try order(user, in: service)
         try settle()
         return try #require(try shards.lease(volunteer ?? ann, service: service).first)
     }
@@ -143,19 +151,29 @@ final class Crawl {
         }
     }
 
-    /// The lists that `followings` has asked for, by their accounts.
-    func askedLists() throws -> [String: AskedList] {
+    /// The lists that a service has asked for, by their accounts.
+    func askedLists(of service: ServiceName = .followings) throws -> [String: AskedList] {
         var lists: [String: AskedList] = [:]
         for id in shards.ids {
             var page = Page(limit: 7)
             repeat {
-                let found = try shards.query(.dataset(.askedLists(.followings, asOf: nil, page)), of: id)
+                let found = try shards.query(.dataset(.askedLists(service, asOf: nil, page)), of: id)
                 guard case .dataset(.askedLists(let part)) = found else { return [:] }
                 for list in part.items { lists[list.owner.name?.folded ?? ""] = list }
                 page.after = part.next
             } while page.after != nil
         }
         return lists
+    }
+
+    /// The depth at which a service has found the user.
+    func depth(of user: String, in service: ServiceName) throws -> Int? {
+        let found = try shards.query(.events(name(user), Page(limit: 1000)), of: shards.shard(of: name(user)))
+        guard case .events(let events) = found,
+            let event = events.items.first(where: { $0.kind == "discovered" && $0.service == service }),
+            case .number(let depth) = event.details[0].value
+        else { return nil }
+        return depth
     }
 
     /// The details of the user's `discoveryStopped` events.

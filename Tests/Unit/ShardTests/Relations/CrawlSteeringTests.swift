@@ -7,8 +7,10 @@ import Values
 
 @Suite("I25: a crawl obeys its present settings")
 struct CrawlSteeringTests {
-    @Test("whatever has limited or stopped it, it ends like a new one", .longComputation)
-    func I25_model() throws {
+    @Test(
+        "whatever has limited or stopped it, it ends like a new one, and reads nothing without a reason",
+        .longComputation)
+    func I25_I26_model() throws {
         var stops = 0
         try Seeds.each(24, from: 1) { seed in
             let model = try SteeredCrawl(seed: seed)
@@ -47,7 +49,7 @@ struct CrawlSteeringTests {
         try crawl.shards.addDataset(["user2"])
         try steer(crawl, .stop)
         let left = try [waiting(in: crawl), waiting(in: crawl, for: .dmcheck), crawl.discovery().crawl?.stopped]
-        #expect(left == [2, 2, 9])
+        #expect(left == [2, 1, 10])
     }
 
     @Test("a task that two crawls have asked for stays until both are stopped")

@@ -96,7 +96,7 @@ struct WithdrawalTests {
         #expect(try shards.user("checked")?.verdicts.map(\.validTo) == [nil])
     }
 
-    @Test("settings that were changed to stop a flood change nothing, and an operator's recheck stays")
+    @Test("settings that were changed to stop a flood do not hinder the revert, and an operator's recheck stays")
     func N15_changedSettings() throws {
         try list("liar", ["junk": nil, "shared": nil, "wanted": nil], by: crawl.eve)
         try list("honest", ["shared": nil], by: crawl.ann)
@@ -105,6 +105,10 @@ struct WithdrawalTests {
         let revert = try shards.revert(crawl.eve)
         #expect(try waiting() == ["liar", "shared", "wanted"])
         try shards.undo(revert)
+        #expect(try waiting() == ["shared", "wanted"], "the restored list is followed under the present limits")
+        try shards.configure(.followings) { ($0.settings.maxDepth, $0.settings.discoverFor) = (1, nil) }
+        try shards.steer(.followings, .discover)
+        try settle()
         #expect(try waiting() == ["junk", "shared", "wanted"])
     }
 

@@ -1,12 +1,35 @@
 import Values
 
-/// Withdraws the waiting tasks that a dataset no longer needs, unless something else asks for them.
+/// How the tasks that a dataset no longer needed were withdrawn before state version 15. Old logs replay by these rules.
+/// Never change what they do.
 ///
 /// A leased task cannot be taken back. It is marked, and looked at again if its lease ends without a result.
-struct UnwantedTasks: UsesUsers, UsesTasks, UsesObservations, UsesDatasets {
+struct OldLogUnwantedTasks: UsesUsers, UsesTasks, UsesObservations, UsesDatasets {
     let stores: Stores
 
     private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
+
+    /// Notes that an operator or a crawl has asked for the user's task, which must then outlive its datasets.
+    func noteOrder(for user: UserRow, in service: ServiceName) throws {
+        guard context.version.includes(.jobs), datasets.isInUse || datasets.watchesLeases,
+            let question = context.service(service).flatMap({ Question(answeredBy: $0) }),
+            try user.marks.contains(.leftBehind(question)) || !datasets.tables.accounts(of: user.uid).isEmpty
+        else { return }
+        try users.mark(user.uid, .ordered(question))
+        datasets.noteChange(ofUser: user.uid)
+    }
+
+    /// A dataset asks a question for the first time. A task that waits already, and that no dataset has created, must stay
+    /// when this one is deleted. Tasks with a ``TaskOrigin`` need no such mark.
+    func noteFirstQuestion(_ question: Question, about user: UserRow, with findings: Findings, in part: DatasetPart)
+        throws
+    {
+        guard context.version.includes(.jobs), findings.state.isWaiting, !user.marks.contains(.leftBehind(question)),
+            try needs.storedOrigin(of: question, about: user) == nil,
+            try needs.parts(asking: question, about: user).allSatisfy({ $0.id == part.id })
+        else { return }
+        try users.mark(user.uid, .ordered(question))
+    }
 
     func finishEntry() throws {
         let (left, returned) = datasets.takeLeftBehind()
@@ -34,7 +57,7 @@ struct UnwantedTasks: UsesUsers, UsesTasks, UsesObservations, UsesDatasets {
         if mustWait {
             try datasets.watchEndingLeases()
         } else if isUnwanted {
-            try withdrawDatasetTask(task, of: user)
+            try withdrawAndRecount(task, of: user)
         }
     }
 

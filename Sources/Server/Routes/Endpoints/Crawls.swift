@@ -1,0 +1,58 @@
+import API
+import Coordinator
+import HTTPServer
+import ShardMessages
+import Values
+
+/// Stopping and continuing a crawl.
+extension Endpoints {
+    /// For a service without lists, it does nothing.
+    func discover(_ operation: DiscoverUsers, _ call: Call) async throws -> Done {
+        let registry = try await call.run(RegistryReadCall())
+        let hasRuns =
+            registry.stateVersion >= StateVersion.discoveryPasses && registry.service(operation.name)?.schema == .users
+        if hasRuns || operation.olderThanSeconds != nil {
+            _ = try await call.run(
+                SteerCrawlCall(.discover, of: operation.name, olderThanSeconds: operation.olderThanSeconds))
+        } else {
+            try await call.run(BroadcastCall(.graph(.discover(operation.name))))
+        }
+        return Done()
+    }
+
+    /// Answers when the tasks are withdrawn. In a very large crawl that goes on after the answer.
+    func stop(_ operation: StopCrawl, _ call: Call) async throws -> API.Service {
+        let service = operation.name
+        var seeds: [ScreenName] = []
+        for name in try names(operation.forgetSeeds ?? [], inField: "forgetSeeds") {
+            seeds += try await keys(ofSeed: name, in: service, call)
+        }
+
+        // The stop comes first, so that a call which breaks off in between can be repeated.
+        let stopped = try await call.run(SteerCrawlCall(.stop, of: service))
+        for key in seeds { try await call.run(CommandCall(.graph(.forgetSeed(key, service)), to: .user(key))) }
+
+        let deadline = ContinuousClock.now + Self.stopPatience.total
+        // The stop is in force, so it is no failure if a shard cannot be read.
+        while stopped.isEverywhere, ContinuousClock.now < deadline,
+            let counts = try? await call.run(QueryCall.counts(of: service)), counts.discovery?.ownUnderWay ?? 0 > 0
+        {
+            try await Task.sleep(for: Self.stopPatience.pause)
+        }
+        return API.Service(stopped.service)
+    }
+
+    private static let stopPatience: (total: Duration, pause: Duration) = (.seconds(5), .milliseconds(50))
+
+    /// The keys under which the account is a seed. It may have been added under another name, or by its id.
+    private func keys(ofSeed name: ScreenName, in service: ServiceName, _ call: Call) async throws -> [ScreenName] {
+        let keys = try await call.run(AccountCall(name: name)).keys
+        let areSeeds = try await call.run(all: keys.map { QueryCall.isSeed($0, of: service) })
+        guard areSeeds.contains(true) else {
+            throw Refusal.conflict(
+                "\(name.folded) is no seed of \(service), so nothing was stopped or forgotten; the seeds have depth 0 in "
+                    + "\"dmcheck export --service \(service) --what accounts\"")
+        }
+        return zip(keys, areSeeds).filter(\.1).map(\.0)
+    }
+}
