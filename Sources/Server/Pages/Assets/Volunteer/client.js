@@ -208,7 +208,7 @@ export class Client {
       const attempt = await this.#calls.attempt("POST", "leases", { service, ...wishes });
       if (attempt.hasLostAnswer) this.#leases.search();
       if (attempt.isAnswered) this.#noteGrant(service, attempt.body, known);
-      else this.#schedule.pauseAfter(service, this.#host.uptime() + this.#calls.pauseAfter(attempt, this.#failures++));
+      else this.#noteUnanswered(service, attempt);
     } catch (error) {
       // The service is gone or revoked since it was listed.
       if (isRefusal(error, "not-found", "conflict")) this.#forgetService(service);
@@ -219,6 +219,15 @@ export class Client {
       this.#isAsking = this.signal.aborted;
     }
     this.#noteChange();
+  }
+
+  /** @param {string} service @param {import("./calls.js").Attempt} attempt @returns {void} */
+  #noteUnanswered(service, attempt) {
+    // A grant that is still being decided is in no list yet, but the next answer counts it. So the first repetition is prompt.
+    const isFirstLoss = attempt.hasLostAnswer && this.#failures === 0;
+    const seconds = isFirstLoss ? attempt.retryAfterSeconds : this.#calls.pauseAfter(attempt, this.#failures);
+    this.#failures++;
+    this.#schedule.pauseAfter(service, this.#host.uptime() + seconds);
   }
 
   /** @param {string} service @returns {void} */
