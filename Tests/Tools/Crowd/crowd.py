@@ -84,6 +84,7 @@ async def seconds_until(what: str, condition: Callable[[], bool]) -> float:
 
 class Measurement:
     def __init__(self, cluster: Cluster, clients: int) -> None:
+        cluster.operate("PATCH", "/v1/settings", {"publicPage": True})
         invite = cluster.operate("POST", "/v1/invites", {"uses": clients, "expiresInSeconds": 86_400})["invite"]
         self.cluster, self.crowd = cluster, Crowd(cluster.ports, cluster.tls, invite)
         self.tabs = [Tab(number, self.crowd) for number in range(clients)]
@@ -124,7 +125,7 @@ class Measurement:
         adding = asyncio.create_task(cluster.add_accounts(count))
         yield "job: until the first lease", await seconds_until("work is begun", lambda: events["leases"] > 0), "s", 2
 
-        slowest, done = 0.0, 0
+        slowest, done, nearly_done_at = 0.0, 0, 0.0
         while done < count:
             if time.monotonic() - began > PATIENCE_SECONDS:
                 raise Failure(f"only {done:,} of {count:,} accounts were checked in {PATIENCE_SECONDS} s")
@@ -132,9 +133,13 @@ class Measurement:
             asked = time.monotonic()
             done = (await cluster.get(f"/v1/counts?service={SERVICES[0]}"))["done"]
             slowest = max(slowest, time.monotonic() - asked)
+            if not nearly_done_at and done >= 0.99 * count:
+                nearly_done_at = asked
+        yield "job: from 99 % to the end", time.monotonic() - nearly_done_at, "s", 10
         await adding
         yield "job: accounts, with their import", count / (time.monotonic() - began), "a second", None
         yield "job: slowest call of the operator", slowest, "s", None
+        yield "job: answers of 504", events[504], "", 0
         yield "job: elections", await cluster.terms() - terms, "", 0
         states = (await cluster.get("/v1/stats"))["clientsByState"]
         yield "job: clients that are punished", states.get("throttled", 0) + states.get("quarantined", 0), "", 0

@@ -1,4 +1,8 @@
-"""Thousands of volunteers in one process. Each makes the calls of a browser's tab, and answers at its pace without a look-up."""
+"""Thousands of volunteers in one process. Each makes the calls of a browser's tab, and answers at its pace without a look-up.
+
+The rhythm is that of schedule.js, calls.js and tab.js, but a tab here has one connection and works on one lease at a time. With the
+real scripts, each would have several connections, and their look-ups would take the processors from the nodes.
+"""
 
 import asyncio
 import asyncio.sslproto
@@ -14,7 +18,9 @@ from typing import Any
 SERVICES = ["dmcheck-bluesky", "followers-bluesky", "followings-bluesky"]
 CAPABILITY = {"usersPerWindow": 37_500, "windowSeconds": 300, "maxBuckets": 4, "byID": True}
 USERS_PER_REPORT, USERS_PER_SECOND = 25, 125
-SHORTEST_PAUSE_SECONDS, LONGEST_BACKOFF_SECONDS = 2, 30
+IDLE_GAP_SECONDS, SERVICES_SECONDS, FIGURES_SECONDS = 2, 600, 30
+LONGEST_BACKOFF_SECONDS, URGENT_BACKOFF_SECONDS, URGENT_FAILURES = 30, 4, 20
+LIMITS = ("cap", "network", "capability")
 CALL_SECONDS, LEASE_SECONDS = 30, 60
 # asyncio would keep 256 KiB for each connection.
 asyncio.sslproto.SSLProtocol.max_size = 16 * 1024  # type: ignore[attr-defined]
@@ -33,6 +39,51 @@ class Crowd:
     shown: Counter[str] = field(default_factory=Counter)
 
 
+@dataclass
+class Turn:
+    """When a tab asks for a service."""
+
+    service: str
+    due_at: float = 0
+    # The reason of the last answer, unless that had a lease or something has changed since.
+    reason: str | None = None
+    is_said_to_have_work: bool = False
+
+
+class Schedule:
+    def __init__(self) -> None:
+        self.turns = [Turn(service) for service in SERVICES]
+        self.gap_end = 0.0
+
+    def time_of(self, turn: Turn) -> float:
+        return max(turn.due_at, self.gap_end if turn.reason else 0)
+
+    def next(self) -> Turn:
+        now = time.monotonic()
+        return min(self.turns, key=lambda turn: (max(now, self.time_of(turn)), not (turn.reason and turn.is_said_to_have_work), turn.due_at))
+
+    def note(self, turn: Turn, answer: dict[str, Any]) -> None:
+        now = time.monotonic()
+        if answer["leases"]:
+            turn.due_at, turn.reason, turn.is_said_to_have_work = now, None, False
+            return
+        is_short = answer["outstanding"] > 0 and answer["reason"] != "capability"
+        turn.due_at, turn.reason = now + (0 if is_short else answer["retryAfterSeconds"]), answer["reason"]
+        self.gap_end = now + IDLE_GAP_SECONDS
+        for other in self.turns:
+            if other is turn:
+                continue
+            has_work = other.service in answer.get("servicesWithWork", [])
+            if has_work and not other.is_said_to_have_work and other.reason not in LIMITS:
+                other.due_at, other.reason = min(other.due_at, now), None
+            other.is_said_to_have_work = has_work
+
+
+def backoff(answer: dict[str, Any], failures: int, is_urgent: bool = False) -> float:
+    longest = URGENT_BACKOFF_SECONDS if is_urgent and failures < URGENT_FAILURES else LONGEST_BACKOFF_SECONDS
+    return float(max(answer.get("retryAfterSeconds", 0), min(2**failures, longest))) + random.random()
+
+
 class Tab:
     def __init__(self, number: int, crowd: Crowd) -> None:
         self.id, self.secret, self.crowd = str(10**18 + number), secrets.token_hex(32), crowd
@@ -41,23 +92,48 @@ class Tab:
         self.ports = list(crowd.ports)
         self.connection: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None
         self.answered_at = 0.0
+        self.schedule = Schedule()
+        # Requests for a lease that have failed in a row.
+        self.failures = 0
 
     async def run(self) -> None:
         registration = {"screenName": f"tab{self.id[-8:]}", "secret": self.secret, "capability": CAPABILITY, "invite": self.crowd.invite}
         await self.call("PUT", f"clients/{self.id}", registration)
+        await self.search()
+        services_at = figures_at = 0.0
         while True:
-            await self.call("GET", f"clients/{self.id}/services?limit=1000")
-            leases, seconds = (await self.call("GET", "leases")).get("items", []), SHORTEST_PAUSE_SECONDS
-            for service in SERVICES:
-                if leases:
-                    break
-                answer = await self.call("POST", "leases", {"service": service, "leaseSeconds": LEASE_SECONDS})
-                leases, seconds = answer.get("leases", []), max(seconds, answer.get("retryAfterSeconds", 0))
-                self.crowd.events["leases" if leases else "empty"] += 1
-            for lease in leases:
+            now, turn = time.monotonic(), self.schedule.next()
+            if now >= services_at:
+                services_at = now + SERVICES_SECONDS
+                await self.call("GET", f"clients/{self.id}/services?limit=1000")
+            elif now >= figures_at:
+                figures_at = now + FIGURES_SECONDS
+                await self.attempt("GET", "/volunteer/figures")
+            elif now < self.schedule.time_of(turn):
+                await asyncio.sleep(min(self.schedule.time_of(turn), figures_at) - now)
+            else:
+                await self.ask(turn)
+
+    async def ask(self, turn: Turn) -> None:
+        is_answered, answer, has_lost_answer = await self.attempt("POST", "/v1/leases", {"service": turn.service, "leaseSeconds": LEASE_SECONDS})
+        if is_answered and "leases" in answer:
+            self.failures = 0
+            self.crowd.events["leases" if answer["leases"] else "empty"] += 1
+            self.schedule.note(turn, answer)
+            for lease in answer["leases"]:
                 await self.finish(lease)
-            if not leases:
-                await asyncio.sleep(seconds)
+        else:
+            is_first_loss = has_lost_answer and self.failures == 0
+            pause_end = time.monotonic() + (answer.get("retryAfterSeconds", 0) if is_first_loss else backoff(answer, self.failures))
+            for other in self.schedule.turns:
+                other.due_at = max(other.due_at, pause_end)
+            self.failures += 1
+        if has_lost_answer or answer.get("outstanding"):
+            await self.search()
+
+    async def search(self) -> None:
+        for lease in (await self.call("GET", "leases")).get("items", []):
+            await self.finish(lease)
 
     async def finish(self, lease: dict[str, Any]) -> None:
         names, renewed_at = [user["screenName"] for user in lease["users"]], time.monotonic()
@@ -72,21 +148,29 @@ class Tab:
             self.crowd.events["accepted"] += receipt.get("accepted", 0)
 
     async def call(self, method: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Repeats the call until it is answered or refused. Without an answer, it goes on at the next node."""
+        """Repeats the call until it is answered or refused."""
         failures = 0
         while True:
+            is_answered, answer, _ = await self.attempt(method, f"/v1/{path}", body)
+            if is_answered:
+                return answer
+            await asyncio.sleep(backoff(answer, failures, is_urgent=path.startswith("leases")))
+            failures += 1
+
+    async def attempt(self, method: str, path: str, body: dict[str, Any] | None = None) -> tuple[bool, dict[str, Any], bool]:
+        """Returns whether a node has decided the call, its answer, and whether an answer was lost. Without one, it tries the next node."""
+        for tries in range(len(self.ports)):
             try:
                 status, answer = await asyncio.wait_for(self.send(method, path, body), CALL_SECONDS)
             except (OSError, asyncio.IncompleteReadError, asyncio.TimeoutError):
-                status, answer = 0, {}
                 self.hang_up()
                 self.ports.append(self.ports.pop(0))
+                continue
             self.crowd.events[status] += 1
-            if 0 < status < 500 and status != 429:
+            if is_answered := status < 500 and status != 429:
                 self.answered_at = time.monotonic()
-                return answer
-            await asyncio.sleep(max(answer.get("retryAfterSeconds", 0), min(2**failures - 1, LONGEST_BACKOFF_SECONDS)) + random.random())
-            failures += 1
+            return is_answered, answer, tries > 0 or answer.get("outcome") == "unknown"
+        return False, {}, True
 
     async def send(self, method: str, path: str, body: dict[str, Any] | None) -> tuple[int, dict[str, Any]]:
         if self.connection is None or self.connection[0].at_eof():
@@ -95,7 +179,7 @@ class Tab:
             self.crowd.events["handshakes"] += 1
         reader, writer = self.connection
         content = b"" if body is None else json.dumps(body).encode()
-        head = f"{method} /v1/{path} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {self.id}.{self.secret}\r\n"
+        head = f"{method} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {self.id}.{self.secret}\r\n"
         writer.write(f"{head}Content-Type: application/json\r\nContent-Length: {len(content)}\r\n\r\n".encode() + content)
 
         first, *lines = (await reader.readuntil(b"\r\n\r\n")).decode().lower().splitlines()
