@@ -65,6 +65,9 @@ package enum Limits {
     static let previewsAtOnce: Int = 64
     /// The retry delay when the cap is reached. It can be long, because the client knows when it ends a lease.
     static let capRetrySeconds = 5
+    /// For how long a lease request goes from shard to shard, beyond its wait. The rest of `requestTimeout` is for the step
+    /// that is then under way: a preview and two commits.
+    static let leaseSearch: Duration = .seconds(4)
     /// Reservation rounds of one lease request.
     static let reserveRounds = 4
     /// Leases for which one request may ask; apply clamps to the cap.

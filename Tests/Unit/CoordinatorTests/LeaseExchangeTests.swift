@@ -90,6 +90,24 @@ struct LeaseExchangeTests {
         #expect(test.script.exchange.contains { name(of: $0.command) == "exhausted" })
     }
 
+    @Test("a request that loses the race at one shard after another is answered in time", arguments: [0, 5])
+    func I24_losesEveryRace(waitSeconds: Int) throws {
+        let test = try TestNode(shards: 64)
+        test.script.onCommand = { command, _ in
+            guard case .reserve(let reservation) = command, let first = reservation.normalShards.first else {
+                return nil
+            }
+            return .reserved(ReserveAnswer(cap: 10, outstanding: 0, slots: [ask(1, at: first, secret: 5)]))
+        }
+        try test.announce(test.shards)
+        test.node.cluster.nodes[0].diskSlowdown = 200
+
+        let answer = try test.answer(to: test.order(waitSeconds: waitSeconds))
+        let grants = test.script.exchange.count { name(of: $0.command) == "grant" }
+        #expect(answer.leases == [])
+        #expect((2..<64).contains(grants), "the time does not suffice for all shards")
+    }
+
     @Test("the slots of one request are granted in parallel, under one lease id each")
     func slotsInParallel() throws {
         let test = try TestNode()

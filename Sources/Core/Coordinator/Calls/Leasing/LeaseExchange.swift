@@ -341,7 +341,8 @@ struct LeaseExchange: Operation {
     }
 
     private func alternatives(in lane: Lane, in node: NodeContext) -> [ShardID] {
-        isEnding ? [] : search.remaining(in: lane, by: node.leasing)
+        guard !isEnding, poll.leavesTimeToSearch(at: node.now.monotonic) else { return [] }
+        return search.remaining(in: lane, by: node.leasing)
     }
 
     private mutating func advanceSlot(_ position: Int, by event: SlotFilling.Event, in node: inout NodeContext) {
@@ -409,7 +410,8 @@ struct LeaseExchange: Operation {
     }
 
     private func mayTryAgain(in node: NodeContext) -> Bool {
-        filledAttempts < Limits.reserveRounds && search.mayFindMore(by: node.leasing)
+        filledAttempts < Limits.reserveRounds && poll.leavesTimeToSearch(at: node.now.monotonic)
+            && search.mayFindMore(by: node.leasing)
     }
 
     /// Whether the usage window cut the reservation short, and the buckets were smaller than it assumed.

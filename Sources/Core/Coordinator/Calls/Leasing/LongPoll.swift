@@ -25,6 +25,9 @@ package struct LongPoll: Sendable {
     /// Whether the request must be answered now. A node that shuts down lets no request wait.
     package func isOver(at now: Duration, isDraining: Bool) -> Bool { isDraining || now >= deadline }
 
+    /// Whether a request that has lost a race may still try another shard. Its answer must come before its timeout.
+    func leavesTimeToSearch(at now: Duration) -> Bool { now < deadline + Limits.leaseSearch }
+
     /// Begins a wait after an attempt that found nothing.
     package mutating func beginWait(at now: Duration, inRound round: UInt64) -> Wait {
         let wasWoken = hasWaited
