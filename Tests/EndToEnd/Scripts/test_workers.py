@@ -40,6 +40,9 @@ class Workers(unittest.TestCase):
         self.assertNotIn("chats", [service["name"] for service in usual("GET", "/v1/clients/1/services")["items"]])
         self.assertNotIn("chats", usual("POST", "/v1/leases", {}).get("servicesWithWork", []))
         self.assertEqual([service["name"] for service in special("GET", "/v1/clients/2/services")["items"]], ["chats"])
+        watching, mixed = {"watchOthers": True}, self.register(3, services=["dmcheck", "chats"])
+        wait_until(lambda: mixed("POST", "/v1/leases", watching).get("servicesWithWork") == ["chats"], "the work is announced")
+        self.assertNotIn("servicesWithWork", usual("POST", "/v1/leases", watching))
         [lease] = special("POST", "/v1/leases", {"service": "chats", "waitSeconds": 5})["leases"]
         self.assertIs(lease["ownChecker"], True)
 

@@ -43,13 +43,15 @@ extension Endpoints {
         ]
     }
 
+    /// The record of the calling client, if it can be read. A stale read waits for no other shard.
+    private func staleRecord(of call: Call) async -> ClientRecord? {
+        guard case .client(let client, _) = call.caller else { return nil }
+        return try? await environment.performer.run(ClientCall(client: client), for: .node, stale: StaleRead())
+    }
+
     /// The refusal of a throttled caller, with the reason from its record if that can be read.
     private func throttle(of call: Call, endingIn seconds: Int) async -> any Error {
-        // A stale read waits for no other shard.
-        guard case .client(let client, _) = call.caller,
-            let record = try? await environment.performer.run(
-                ClientCall(client: client), for: .node, stale: StaleRead()),
-            record.state == .throttled, let reason = record.reason
+        guard let record = await staleRecord(of: call), record.state == .throttled, let reason = record.reason
         else { return Refusal.rateLimited(retryAfterSeconds: seconds) }
         // Rounded up to a minute. The wait is known only in whole seconds, so a finer end would differ in each answer.
         let end: Substring = environment.now().adding(seconds: seconds + 60).text.prefix("2000-01-01T00:00".count)
@@ -75,6 +77,7 @@ extension Endpoints {
         order.watchesOthers = request.watchOthers == true
         let grant: LeaseAnswer = try await order.waitSeconds > 0 ? longPoll(call, order) : call.run(order)
         let users = grant.leases.reduce(0) { $0 + $1.users.count }
+        let servicesWithWork = await offered(grant.servicesWithWork, to: call)
         let answer = Answer.json(capacity: 512 + 64 * users) {
             $0.field("requested", grant.requested)
             $0.field("granted", grant.leases.count)
@@ -84,13 +87,23 @@ extension Endpoints {
             $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
             if let end = grant.coolDownEnd { $0.field("coolDownUntil", time: end) }
             if grant.leases.isEmpty { $0.field("reason", reason(forEmpty: grant, of: order.service).rawValue) }
-            if !grant.servicesWithWork.isEmpty {
+            if !servicesWithWork.isEmpty {
                 $0.key(named: "servicesWithWork")
-                $0.raw(grant.servicesWithWork.map(\.text).jsonBytes)
+                $0.raw(servicesWithWork.map(\.text).jsonBytes)
             }
         }
         guard let seconds = grant.retryAfterSeconds else { return answer }
         return answer.with("Retry-After", String(seconds))
+    }
+
+    /// Leaves out the services with their own checker, except those that the caller's capability names.
+    private func offered(_ services: [ServiceName], to call: Call) async -> [ServiceName] {
+        let registry = environment.registry()
+        let common = services.filter { registry?.service($0)?.settings.ownChecker == false }
+        guard common.count < services.count, let named = await staleRecord(of: call)?.capability.services else {
+            return common
+        }
+        return services.filter { common.contains($0) || named.contains($0) }
     }
 
     private func reason(forEmpty grant: LeaseAnswer, of service: ServiceName) -> Grant.Reason {

@@ -39,7 +39,8 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
         watchesOthers && otherServicesWithWork(in: node).contains { node.leasing.hasNewWork(in: $0, since: since) }
     }
 
-    /// Most clients cannot check a service that has its own checker. One that watches knows its services.
+    /// Most clients cannot check a service that has its own checker. One that watches may wait for such a service, and the
+    /// route tells it the name only if its capability has it.
     func otherServicesWithWork(in node: NodeContext) -> [ServiceName] {
         let others = node.registry.services.filter {
             $0.name != service && $0.state == .active && (!$0.settings.ownChecker || watchesOthers)
