@@ -74,6 +74,17 @@ struct ExecCheckerTests {
         #expect(text.hasSuffix("hello"))
     }
 
+    @Test("lines may end in any usual way or not at all, and may come in pieces")
+    func lineEnds() async {
+        let row = #"{"screenName":"%s",%s"verdict":"dm"}"#
+        let separator = #"'"other":"\#u{2028}",'"#
+        let command =
+            #"printf '\#(row)\r\n\n\#(row)\r{"scr' a '' b \#(separator); sleep 0.05; printf 'eenName":"c","verdict":"dm"}'"#
+        let outcome = await check(command, ["a", "b", "c"])
+        #expect(outcome.said == [result("a", .dm), result("b", .dm), result("c", .dm)])
+        #expect(outcome.failure == nil)
+    }
+
     @Test("endless output is a failure, in many lines or in one", arguments: ["yes", "tr '\\0' x </dev/zero"])
     func endless(command: String) async {
         let outcome = await check(command, ["a"])

@@ -1,4 +1,5 @@
 import CheckClient
+import CommandIO
 import Foundation
 import Subprocess
 
@@ -52,9 +53,7 @@ package struct ExecChecker: Checker {
     private func execute(
         on users: [UserReference], for service: ListService?, say: @Sendable (CheckerLine) async -> Void
     ) async throws {
-        let lineBytes = service == nil ? Limits.checkerLineBytes : Limits.listLineBytes
         let input = try users.flatMap { try JSONCoding.encode($0) + [UInt8(ascii: "\n")] }
-        let longest = 2 * users.count + Limits.checkerLinesBeyond
         var leader: pid_t = 0
         let status: TerminationStatus
         do {
@@ -71,18 +70,13 @@ package struct ExecChecker: Checker {
                         _ = try? await writer.write(input)
                         try? await writer.finish()
                     }
-                    var count = 0
-                    let lines = execution.standardOutput.strings(bufferingPolicy: .maxLineLength(lineBytes))
-                    for try await text in lines {
-                        let line = CheckerLine(text)
-                        // Lines that continue a list do not count towards the line limit. `maxConnections` limits them
-                        // instead.
-                        if service == nil || line?.continuesList != true { count += 1 }
-                        guard count <= longest else {
-                            throw CheckerFailure("'\(command)' writes too much: \(count) lines")
-                        }
-                        if let line { await say(line) }
+                    var output = CheckerOutput(of: command, users: users.count, isForLists: service != nil)
+                    for try await piece in execution.standardOutput {
+                        piece.withUnsafeBytes { output.add($0) }
+                        while let line = try output.next() { await say(line) }
                     }
+                    output.end()
+                    if let line = try output.next() { await say(line) }
                     // The command closed its output, so stop writing its input.
                     group.cancelAll()
                 }
@@ -106,14 +100,6 @@ package struct ExecChecker: Checker {
                 for _ in 0..<50 where kill(-group, 0) == 0 { try? await Task.sleep(for: .milliseconds(20)) }
             }
         }.value
-    }
-}
-
-extension CheckerLine {
-    /// Whether the line adds users to a list that has more parts.
-    fileprivate var continuesList: Bool {
-        guard case .result(let result) = self, let list = result.list else { return false }
-        return !list.isLast && !list.related.isEmpty
     }
 }
 

@@ -1,13 +1,13 @@
 /// Splits chunks of text into lines that end in `LF`, `CRLF` or `CR`.
-struct LineSplitter {
-    struct Line {
+package struct LineSplitter {
+    package struct Line {
         /// From 1.
         var number: Int
         /// The line without its end. Of a line that is too long, only the beginning.
-        var bytes: ArraySlice<UInt8>
+        package var bytes: ArraySlice<UInt8>
         /// What ended the line before this one. A quoted cell keeps it.
         var previousEnd: End
-        var isTooLong: Bool = false
+        package var isTooLong: Bool = false
         /// The bytes of the text before it.
         var start: Int
 
@@ -38,10 +38,10 @@ struct LineSplitter {
     /// The bytes that were taken, and those before the present line.
     private var offset: Int = 0, lineStart: Int = 0
 
-    init(limit: Int) { self.limit = limit }
+    package init(limit: Int) { self.limit = limit }
 
     /// Removes and returns the next line of `text`. If there is no complete line, keeps the text and returns `nil`.
-    mutating func next(_ text: inout ArraySlice<UInt8>) -> Line? {
+    package mutating func next(_ text: inout ArraySlice<UInt8>) -> Line? {
         while let first = text.first {
             if isAfterReturn, first == .lineFeed {
                 (isAfterReturn, lastEnd) = (false, .both)
@@ -79,7 +79,7 @@ struct LineSplitter {
     }
 
     /// The last line, if it has no end. DOS closed a file with Ctrl-Z.
-    mutating func finish() -> Line? { begun.isEmpty || begun == [0x1A] ? nil : line(ending: []) }
+    package mutating func finish() -> Line? { begun.isEmpty || begun == [0x1A] ? nil : line(ending: []) }
 
     private mutating func line(ending part: ArraySlice<UInt8>, isTooLong: Bool = false) -> Line {
         count += 1
