@@ -34,6 +34,9 @@ package enum Limits {
     static let longestRetryAfterSeconds = 86400.0
     /// The default time for which a call is retried before it fails.
     package static let patienceSeconds = 10.0
+    /// For how long a proxy may answer in the place of a node that restarts. After that, the address counts as wrong. With
+    /// the last pause, its user learns that within a minute.
+    package static let restartSeconds: Double = 45
     /// Base URLs of one client: a cluster has tens of nodes at most.
     package static let nodes = 64
     /// Bytes of one piece of a streamed body.
@@ -72,28 +75,35 @@ package enum Limits {
     static let overdueSeconds: Double = 10
     /// Maximum workers per volunteer; well above the default cap of 10 leases per client.
     package static let workers = 100
-    /// A program that has failed on this many different accounts in a row is asked about a control account. So many leases
-    /// fill the default cap. It is asked sooner if it has never worked, because a short list would end the volunteer.
-    static let accountsBeforeControl: (usual: Int, onTrial: Int) = (10, 2)
-    /// A program is at fault itself once it has failed on the control account, and on this many others in a row. One
-    /// account is too little evidence, since the control may be one on which it fails.
-    static let accountsBeforeBlame: Int = 20
+    /// A program is asked about a control account after each so many failed runs in a row. On trial it is asked once, and
+    /// sooner, because a short list would end the volunteer.
+    static let runsBeforeControl: (usual: Int, onTrial: Int) = (10, 2)
+    /// The failed runs that end the trial of a program: 60 look-ups at most. A failed control ends it after 20 accounts,
+    /// and not at once, since the control may be an account on which the program fails.
+    static let runsOfTrial: (most: Int, afterFailedControl: Int) = (55, 21)
+    /// The accounts of a lease that a trial tries before it takes the next, if the control has passed. Its tries then
+    /// reach past a hundred failing accounts in a row.
+    static let triesOfSampledLease: Int = 2
     /// How long a program may take for the control account.
     static let controlSeconds: Double = 60
-    /// Failures in a row of a checker at fault, after which it rests. Also the usual attempts at one account.
+    /// The longest list that serves as a control: one page of a platform.
+    static let usersOfControlList: Int = 100
+    /// The usual attempts at one account. Also the hangs that end a trial.
     package static let checkerFailures = 3
-    /// Failures in a row after which the lease is given back. With the rests between them, they take two minutes.
-    static let checkerFailuresBeforeRelease: Int = 6
-    /// The pause before a lease's next run after a failure. It is short until the checker has worked, because somebody
-    /// who has just started it waits to learn whether it does. It is also short if the accounts are known to be the cause.
-    static let retrySeconds: (usual: Double, short: Double) = (1, 0.2)
+    /// Failed controls or requests to a platform in a row before the leases go back. With the rests between them, they take
+    /// two minutes.
+    static let failuresBeforeRelease: Int = 8
+    /// The pause between a program's runs while they fail. A hundred failing accounts take a minute, and an outage that the
+    /// control does not show costs one look-up in two seconds. New work waits no longer than that.
+    static let retrySeconds: (shortest: Double, perFailure: Double, longest: Double) = (0.2, 0.01, 2)
     /// The pauses between the attempts at one account. While the checker answers no other, it may be down, so the
     /// attempts then cover two minutes.
-    static let attemptPauses: (usual: [Double], inDoubt: [Double]) = ([1, 4], [4, 15, 30, 60])
-    /// How long an account is first set aside if its checker may have been down. Each further time is four times as long.
-    static let doubtSeconds: Double = 120
-    /// The first back-off for a checker that keeps failing. It doubles with each further failure.
-    static let firstRestSeconds = 15.0
+    static let attemptPauses: (usual: [Double], inDoubt: [Double]) = ([1, 4], [5, 10, 15, 30, 60])
+    /// For how long a program may answer nothing before a volunteer at its cap gives a lease back. It is shorter than two
+    /// minutes, because other work may be waiting.
+    static let outageSecondsAtCap: Double = 60
+    /// How long an account is first set aside, unless a look-up costs money. Each further time is twice as long.
+    static let firstSetAsideSeconds: Double = 120
     /// The longest back-off: one platform window, after which most rate limits reset.
     static let longestRestSeconds = 900.0
     /// Minimum timeout for a checker that has produced results before, even if leases are shorter.
@@ -163,8 +173,6 @@ package enum Limits {
     /// Accounts in a row for which X may leave out who can write to them, before the volunteer stops paying: half a
     /// request, since some accounts of a request do not exist.
     static let accountsWithoutField: Int = 50
-    /// Failed requests in a row before the leases go back. They take two minutes.
-    static let platformFailuresBeforeRelease = 8
     /// Look-ups at a platform pause while this many results wait for the cluster: two requests to X.
     static let unreportedResults = 200
     /// The limits on unreported work for a free platform: verdicts that are being looked up or reported, and users in lists.
@@ -182,7 +190,8 @@ package enum Limits {
     /// The lease duration that built-in volunteers ask for. If a volunteer dies, its lease and the grace period end
     /// within 90 seconds.
     package static let shortLeaseSeconds: Int = 60
-    /// How long a volunteer remembers which users it had to give back, and which fields an older node has refused.
+    /// The longest time for which a user is set aside, and how long a volunteer remembers which fields an older node has
+    /// refused.
     static let memorySeconds: Double = 3600
     /// The maximum number of given-back users that a volunteer remembers for ``memorySeconds``.
     static let rememberedUsers: Int = 10_000

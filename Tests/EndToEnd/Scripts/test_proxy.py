@@ -38,7 +38,7 @@ class RestartBehindProxy(unittest.TestCase):
             tempfile.TemporaryDirectory() as folder, Node(Path(folder, "node"), "--insecure-http", "--shards", "1") as node,
             ThreadingHTTPServer(("127.0.0.1", 0), Gateway) as proxy,
         ):
-            proxy.node, proxy.statuses = node, {"GET": [502, 503], "PUT": [502, 503, 521, 502, 503]}
+            proxy.node, proxy.statuses = node, {"GET": [502, 404], "PUT": [502, 404, 521, 404, 503]}
             tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             tls.load_cert_chain(node.data / "certs/node.pem", node.data / "certs/node.key")
             proxy.socket = tls.wrap_socket(proxy.socket, server_side=True)
@@ -76,10 +76,11 @@ class ProxysOwnProblem(unittest.TestCase):
             tempfile.TemporaryDirectory() as folder, Node(Path(folder, "node"), "--insecure-http", "--shards", "1") as node,
             ThreadingHTTPServer(("127.0.0.1", 0), ProblemGateway) as proxy,
         ):
-            proxy.node, proxy.statuses, proxy.back_at = node, {}, None
+            proxy.node, proxy.statuses, proxy.back_at = node, {"GET": [404, 404]}, None
             threading.Thread(target=proxy.serve_forever, args=(0.02,), daemon=True).start()
             self.addCleanup(proxy.shutdown)
             access = ["--url", f"http://127.0.0.1:{proxy.server_port}", "--token-file", node.data / "operator.token"]
             succeed("backup", "--out", Path(folder, "backup"), *access)
             self.assertIsNotNone(proxy.back_at)
+            self.assertEqual(proxy.statuses["GET"], [])
             succeed("restore", "--check", Path(folder, "backup"))

@@ -170,7 +170,7 @@ package struct AuthorityUpdate: Sendable {
     private static func read(_ request: HTTPClientRequest, _ http: HTTPClient) async throws -> Authority {
         let response = try await http.execute(request, timeout: .milliseconds(Int64(Limits.attemptSeconds * 1000)))
         let bytes = try await response.body.collect(upTo: Limits.answerBytes)
-        if AttemptError.isTemporary(Int(response.status.code)) { throw AttemptError(response, Array(buffer: bytes)) }
+        guard response.status == .ok else { throw AttemptError(response, Array(buffer: bytes)) }
         return try JSONCoding.decode(Authority.self, from: Array(buffer: bytes))
     }
 

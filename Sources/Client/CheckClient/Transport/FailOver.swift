@@ -15,6 +15,8 @@ package struct FailOver: Sendable {
         case unreachable
         /// The node's certificate was refused, or it speaks no TLS. Retrying this node cannot help.
         case untrusted
+        /// Something other than a node has answered, such as a proxy without a route. Only the other nodes are tried.
+        case notANode
         /// This node cannot serve it now (503, 504); another may.
         case unavailable(retryAfter: Double?)
         /// The caller is rate limited (429), so it waits instead of trying another node.
@@ -36,7 +38,7 @@ package struct FailOver: Sendable {
     private let nodes: Int
     private let deadline: Double
     private var triedInRound = 1
-    private var untrustedInRound = 0
+    private var hopelessInRound = 0
     private var round = 0
     private var asked: Double?
 
@@ -55,7 +57,7 @@ package struct FailOver: Sendable {
             return pause(retryAfter ?? backoff, now: now)
         case .unavailable(let retryAfter):
             if let retryAfter { asked = max(asked ?? 0, retryAfter) }
-        case .untrusted: untrustedInRound += 1
+        case .untrusted, .notANode: hopelessInRound += 1
         case .unreachable: break
         }
         node = (node + 1) % nodes
@@ -63,7 +65,7 @@ package struct FailOver: Sendable {
             triedInRound += 1
             return .send(node: node)
         }
-        guard untrustedInRound < nodes else { return .giveUp }
+        guard hopelessInRound < nodes else { return .giveUp }
         return pause(asked ?? backoff, now: now)
     }
 
@@ -76,7 +78,7 @@ package struct FailOver: Sendable {
         guard now + seconds <= deadline else { return .giveUp }
         round += 1
         triedInRound = 1
-        untrustedInRound = 0
+        hopelessInRound = 0
         asked = nil
         return .wait(seconds: seconds, node: node)
     }
@@ -149,7 +151,7 @@ package struct AttemptError: Error {
                     "a proxy in front of the node refuses a request of this size (413); raise its limit (nginx: "
                         + "client_max_body_size 0), gzip the file, or give --url the node's own address")
             } else if Self.isTemporary(status) {
-                .unreachable("a proxy in front of the node answers \(status)")
+                .unreachable("\(ClientError.proxyAnswers) \(status)")
             } else if problem == nil, let title = document?.title {
                 .malformedAnswer("status \(status) from a proxy or another server (\(title))")
             } else {
@@ -159,12 +161,13 @@ package struct AttemptError: Error {
         switch status {
         case 429: self.init(failure: .limited(retryAfter: retryAfter), error: error)
         case 503, 504: self.init(failure: .unavailable(retryAfter: retryAfter), error: error)
-        default: self.init(failure: Self.isTemporary(status) ? .unreachable : nil, error: error)
+        case _ where Self.isTemporary(status): self.init(failure: .unreachable, error: error)
+        default: self.init(failure: error.isMalformedAnswer ? .notANode : nil, error: error)
         }
     }
 
     /// Whether a proxy answers so while its node is away or busy. Cloudflare uses 520 to 530.
-    static func isTemporary(_ status: Int) -> Bool {
+    private static func isTemporary(_ status: Int) -> Bool {
         [408, 429, 502, 503, 504].contains(status) || (520...530).contains(status)
     }
 

@@ -55,37 +55,61 @@ package struct InviteLink: Hashable, Sendable {
     ///
     /// It keeps trying while an address accepts connections and closes them, as a balancer does whose node is down.
     ///
+    /// - Parameter patience: for how many seconds it keeps trying while something other than a node answers, such as a
+    ///   proxy with 404.
     /// - Throws: ``ClientError/badInput(_:)`` if no node has that certificate, or the file cannot be written.
-    package func saveAuthority(to file: String, proxies: ProxySettings, silent: SilentNodes) async throws(ClientError) {
+    package func saveAuthority(
+        to file: String, proxies: ProxySettings, silent: SilentNodes, patience: Double = Limits.restartSeconds
+    ) async throws(ClientError) {
         guard !FileManager.default.fileExists(atPath: file) else { return }
         var pause: Double = Limits.firstPauseSeconds
         var nextWord: ContinuousClock.Instant = .now
-        while let closing = try await tryToSaveAuthority(to: file, proxies: proxies, silent: silent) {
+        var deadline: ContinuousClock.Instant = .now + .seconds(patience)
+        while let obstacle = try await tryToSaveAuthority(to: file, proxies: proxies, silent: silent) {
+            if obstacle.isTemporary {
+                deadline = .now + .seconds(patience)
+            } else if deadline <= .now {
+                throw Self.noAnswer(obstacle.reason)
+            }
             if nextWord <= .now {
                 nextWord = .now + .seconds(2 * silent.seconds)
-                silent.tell("no node of the invite link answers (\(closing)); trying again")
+                silent.tell("no node of the invite link answers (\(obstacle.reason)); trying again")
             }
             guard (try? await Task.sleep(for: .seconds(pause))) != nil else { throw .cancelled }
             pause = min(2 * pause, Limits.longestPauseSeconds)
         }
     }
 
-    /// Asks each node once. Returns `nil` after success, or else which connection was closed or refused for the moment.
+    private static func noAnswer(_ reason: String) -> ClientError {
+        .badInput("no node of the invite link answers (\(reason)); try again later, or ask the operator")
+    }
+
+    /// Asks each node once. Returns `nil` after success, or else what has answered in the place of a node. `isTemporary`
+    /// means that the answer says so, or that the connection was closed.
     private func tryToSaveAuthority(to file: String, proxies: ProxySettings, silent: SilentNodes)
-        async throws(ClientError) -> String?
+        async throws(ClientError) -> (reason: String, isTemporary: Bool)?
     {
         var failure = ""
         var closing: String?
+        var otherAnswer: String?
         var hasMismatch = false
         for node in nodes {
             let authority: Authority
             do {
                 authority = try await AuthorityUpdate.fetch(from: node, proxies: proxies)
             } catch let refusal as AttemptError {
-                closing = "\(node): \(refusal.error.cause)"
+                let reason = "\(node): \(refusal.error.cause)"
+                if refusal.failure == nil || refusal.failure == .notANode {
+                    otherAnswer = reason
+                } else {
+                    closing = reason
+                }
+                continue
+            } catch is DecodingError {
+                otherAnswer = "\(node): unexpected answer"
                 continue
             } catch {
-                failure = "\(node): \(error is DecodingError ? "unexpected answer" : AttemptError.reason(error))"
+                failure = "\(node): \(AttemptError.reason(error))"
                 switch NetworkFault(error) {
                 case .silence: silent.insert(node, isOnNewConnection: true, hasOthers: nodes.count > 1)
                 case .closed: closing = failure
@@ -106,8 +130,9 @@ package struct InviteLink: Hashable, Sendable {
             }
         }
         guard hasMismatch else {
-            if let closing { return closing }
-            throw .badInput("no node of the invite link answers (\(failure)); try again later, or ask the operator")
+            if let closing { return (closing, true) }
+            if let otherAnswer { return (otherAnswer, false) }
+            throw Self.noAnswer(failure)
         }
         throw .badInput(
             "the invite was not sent, because the cluster's authority does not have the link's fingerprint (the link is "

@@ -24,6 +24,8 @@ package struct Volunteer: Sendable {
     var registration: Retry = Retry()
     /// Whether it is recovering from a `401`. Another `401` right after registering is fatal.
     var isRegisteringAgain: Bool = false
+    /// Since when something other than a node has answered each registration.
+    var proxyAnswersSince: Double?
 
     var agenda: Agenda
     var services: ServiceRotation

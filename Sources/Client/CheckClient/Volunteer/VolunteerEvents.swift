@@ -130,6 +130,8 @@ package enum VolunteerNotice: Hashable, Sendable {
     case checkerFailed(String)
     /// The checker fails or hangs because of this user.
     case failsOn(screenName: String, String)
+    /// The checker has failed on this user, but may be down.
+    case givenBackInDoubt(screenName: String, String)
     case resting(failures: Int, seconds: Double)
     case waiting(Wait, String)
     case registeringAgain
@@ -143,7 +145,7 @@ package enum VolunteerNotice: Hashable, Sendable {
             .waiting(.ownLimit, _), .waiting(.network, _), .waiting(.pause, _), .waiting(.dailyLimit, _), .limitReached:
             false
         case .rowRefused, .moreRefused, .reportRefused, .leasesLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
-            .moreRemarks, .checkerFailed, .failsOn, .resting, .waiting, .registeringAgain, .notSaved,
+            .moreRemarks, .checkerFailed, .failsOn, .givenBackInDoubt, .resting, .waiting, .registeringAgain, .notSaved,
             .listGivenBack, .serviceLeftOut, .listsRefused:
             true
         }
@@ -183,6 +185,9 @@ extension VolunteerNotice: CustomStringConvertible {
         case .failsOn(let name, let reason):
             "the checker fails on \(name) (\(reason)), so that user is given back; it should answer \"unknown\" for "
                 + "an account that it cannot judge"
+        case .givenBackInDoubt(let name, let reason):
+            "the checker has failed on \(name) (\(reason)), so that user is given back; the account may be the cause, or "
+                + "the checker may be down"
         case .resting(let failures, let seconds):
             "the checker failed \(failures) times in a row; trying again in \(Self.duration(seconds))"
         case .waiting(_, let reason): reason

@@ -59,7 +59,7 @@ struct BackupCommand: AsyncParsableCommand {
     {
         var attemptsLeft = out == "-" ? 1 : Self.attempts
         while true {
-            let manifest = try await source.client.send(CheckClient.Call<Backup>.backup)
+            let manifest = try await source.firstManifest()
             let file = folder?.file(ofCluster: manifest.cluster, at: manifest.takenAt) ?? out
             let writer = try BackupWriter(path: file, manifest: manifest)
             for shard in 1...max(1, manifest.shards) {
@@ -139,7 +139,7 @@ extension Backup {
 /// other address. They forward the calls to each shard's leader.
 struct ShardSource {
     /// For how long a shard is tried again after its first failure. That outlasts an election or a node's restart.
-    private static let patience = Duration.seconds(45)
+    private static let patience = Duration.seconds(Limits.restartSeconds)
     /// The minimum number of attempts, because one copy of a large shard can take longer than ``patience``.
     private static let leastAttempts = 4
     private static let pause = Duration.milliseconds(500)
@@ -149,6 +149,19 @@ struct ShardSource {
     /// Copies one shard into the backup. Starts over if its leader changes.
     func copy(shard: Int, to writer: BackupWriter) async throws {
         try await retrying { try await attempt(shard, writer) }
+    }
+
+    /// The manifest with which a backup begins. It waits for a node behind a proxy, but not at an address without any answer.
+    func firstManifest() async throws -> Backup {
+        do {
+            return try await client.send(CheckClient.Call<Backup>.backup)
+        } catch {
+            guard error.isAnswerOfProxy else { throw error }
+            Terminal.printError(
+                "dmcheck: something other than a node answers, such as a proxy whose node restarts; trying again for "
+                    + "\(Int(Limits.restartSeconds)) s")
+            return try await manifest()
+        }
     }
 
     /// The present manifest. It waits for an election, because a failure would waste the copies.
@@ -195,9 +208,9 @@ struct ShardSource {
     /// Whether a retry may succeed: no node answered, or the shard's leader changed.
     private static func isRetryable(_ error: ClientError) -> Bool {
         switch error {
-        case .unreachable: true
+        case .unreachable, .malformedAnswer: true
         case .refused(let problem): [404, 503, 504].contains(problem.status)
-        case .untrusted, .malformedAnswer, .badInput, .cancelled: false
+        case .untrusted, .badInput, .cancelled: false
         }
     }
 }

@@ -31,7 +31,7 @@ package struct RetrySchedule: Sendable {
 
     /// Returns the client's delay in seconds. Its earlier booking ends, so one that asks too soon takes nobody's place.
     ///
-    /// A client of several services pauses for the longest of their delays. So none is longer than that of a service which
+    /// A volunteer of 0.9.0 pauses for the longest delay among its services. So none is longer than that of a service which
     /// counts on it.
     package mutating func book(_ client: ClientID, in crowd: Crowd, at now: Duration, random: UInt64) -> Int {
         let present: Int64 = now.components.seconds

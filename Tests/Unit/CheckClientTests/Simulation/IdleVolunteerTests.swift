@@ -30,6 +30,21 @@ struct IdleVolunteerTests {
         }
     }
 
+    @Test(
+        "a job that follows another is leased at once, whichever services have a crowd",
+        arguments: [1.0, 30], [SimulatedCheckerKind.bluesky, .x])
+    func I24_nextJob(retrySeconds: Double, kind: SimulatedCheckerKind) {
+        for arrival in stride(from: 12.0, to: 40, by: 3.1) {
+            var plan = VolunteerPlan(kind, verdicts: 50)
+            plan.configuration.triesCheckerFirst = false
+            plan.accounts.append(SimulatedAccount(number: 50, addedAt: arrival))
+            (plan.retrySeconds, plan.retrySecondsOfLists) = (retrySeconds, 30)
+            let simulation = VolunteerSimulation(plan)
+            simulation.run { simulation.cluster.shown > 50 || simulation.seconds > 120 }
+            #expect(simulation.seconds - arrival < 0.3, "work that arrives after \(arrival) s")
+        }
+    }
+
     /// A volunteer with two services, whose first long poll has waited its time.
     private func idle() -> VolunteerWorld {
         var world = VolunteerWorld()
@@ -51,14 +66,33 @@ struct IdleVolunteerTests {
         return .granted(grant)
     }
 
-    @Test("it obeys the pause of a poll that the work of others has ended", arguments: [(1.0, 1.5), (20, 20)])
-    func falseAlarm(retryAfter: Double, pause: Double) {
+    @Test(
+        "after polls that the work of others has ended, each service gets its own pause",
+        arguments: [(1.0, 1.5), (20, 18.5)])
+    func falseAlarm(retryAfter: Double, secondPause: Double) {
         var world = idle()
-        world.answer(noWork(retryAfter: retryAfter, butIn: ["foreign"]))
-        world.pass(pause - 0.1)
-        #expect(world.leaseRequests.isEmpty)
-        world.pass(0.2)
-        #expect(world.leaseRequests.map(\.request.waitSeconds) == [1])
+        for (pause, next) in [(1.5, "two"), (secondPause, "one")] {
+            world.answer(noWork(retryAfter: retryAfter, butIn: ["foreign"]))
+            world.pass(pause - 0.1)
+            #expect(world.leaseRequests.isEmpty)
+            world.pass(0.2)
+            #expect(world.leaseRequests.map(\.request.service) == [next])
+            #expect(world.leaseRequests.map(\.request.waitSeconds) == [1])
+        }
+    }
+
+    @Test("it obeys the pauses of a node that has no room for its polls")
+    func noRoomForPolls() {
+        var world = idle()
+        var requests = 0
+        for _ in 0..<120 {
+            while !world.leaseRequests.isEmpty, requests < 100 {
+                requests += 1
+                world.answer(noWork(retryAfter: 30))
+            }
+            world.pass(1)
+        }
+        #expect(requests == 8)
     }
 
     @Test("work that it cannot get does not keep it asking")
@@ -107,6 +141,21 @@ struct IdleVolunteerTests {
         #expect(world.leaseRequests.isEmpty)
         world.pass(1)
         #expect(world.leaseRequests.count == 1)
+    }
+
+    @Test("a volunteer that holds a lease asks each service after its own pause")
+    func I24_ownPauses() {
+        var world = idle()
+        world.answer(world.grant(world.lease("a", users: 1)))
+        var asked: [String: Int] = [:]
+        for _ in 0..<40 {
+            while let service = world.leaseRequests.first?.request.service {
+                asked[service, default: 0] += 1
+                world.answer(noWork(retryAfter: service == "one" ? 1 : 20))
+            }
+            world.pass(1)
+        }
+        #expect(asked == ["one": 40, "two": 2])
     }
 
     @Test("a stop does not wait for its poll")

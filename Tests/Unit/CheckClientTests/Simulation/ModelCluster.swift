@@ -153,7 +153,8 @@ final class ModelCluster {
 
         let isAtCap = outstanding >= Self.cap
         grant.reason = isAtCap ? "cap" : "noWork"
-        grant.retryAfterSeconds = isAtCap ? 5 : plan.retrySeconds
+        let usual = service == "dmcheck" ? plan.retrySeconds : plan.retrySecondsOfLists ?? plan.retrySeconds
+        grant.retryAfterSeconds = isAtCap ? 5 : usual
         let others = waiting.filter { $0.account.service != service && $0.notBefore <= timeline.now }
         grant.servicesWithWork = others.first.map { [$0.account.service] }
         return grant

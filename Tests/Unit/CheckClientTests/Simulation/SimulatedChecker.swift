@@ -10,13 +10,15 @@ final class SimulatedChecker {
         var cost = 0
     }
 
-    /// A program that has never worked gets this one as its control.
+    /// A program that has never worked gets this one as its control, unless it reads lists.
     static let controlAccount: String = "X"
 
     /// Fails the runs with these numbers, counted from 1.
     var failingRuns: ClosedRange<Int>?
     /// Fails every run in this time, in seconds from the start.
     var outage: Range<Double>?
+    /// Whether a program still answers the control and its earlier accounts during the outage.
+    var keepsAnswers: Bool = false
     /// How often each account was in a run.
     private(set) var lookUps: [String: Int] = [:]
     /// When the first page of each list was asked for, in seconds from the start, and with which size.
@@ -46,9 +48,13 @@ final class SimulatedChecker {
         if let page, page.cursor == nil {
             readings[asked[0].name, default: []].append((timeline.now - timeline.start, page.size))
         }
-        let isDown = outage?.contains(timeline.now - timeline.start) == true
+        let isCached = keepsAnswers && asked.allSatisfy { mentioned.contains($0.name) }
+        let isDown = outage?.contains(timeline.now - timeline.start) == true && !isCached
         let fails = isDown || failingRuns?.contains(runs) == true || timeline.strikes(.checkerFails)
         if users.first?.screenName == Self.controlAccount { return runControl(run, fails: fails) }
+        if isDown, plan.kind.platform == nil {
+            return Script(lines: [(0.2, .runEnded(run: run, failure: "exit status 1"))], cost: asked.count)
+        }
         return plan.kind.platform == nil
             ? runProgram(run, on: asked, fails: fails) : askPlatform(run, about: asked, page: page, fails: fails)
     }
@@ -87,10 +93,8 @@ final class SimulatedChecker {
 
     private func runControl(_ run: String, fails: Bool) -> Script {
         guard !fails else { return Script(lines: [(0.2, .runEnded(run: run, failure: "exit status 1"))], cost: 1) }
-        let result =
-            plan.kind == .programForLists
-            ? CheckResult(screenName: Self.controlAccount, outcome: .skipped)
-            : CheckResult(screenName: Self.controlAccount, verdict: .dm)
+        timeline.require(plan.kind == .programForVerdicts, "a control asks for a list of unknown length")
+        let result = CheckResult(screenName: Self.controlAccount, verdict: .dm)
         return Script(lines: [(0.3, .found(run: run, result)), (0.2, .runEnded(run: run, failure: nil))], cost: 1)
     }
 

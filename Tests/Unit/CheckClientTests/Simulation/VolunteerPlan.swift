@@ -75,6 +75,8 @@ struct VolunteerPlan {
     var nodeWatchesOthers: Bool = true
     /// The pause that the node asks for when it has no work. It grows with the crowd.
     var retrySeconds: Double = 1
+    /// That pause for the service of lists, if it has a crowd of its own.
+    var retrySecondsOfLists: Double?
     /// Without a cool-down, as for a volunteer that is vouched for, it can get back at once what it gave back.
     var coolDownSeconds = 0.0
     var faultPercents: [Fault: Int] = [:]

@@ -57,6 +57,14 @@ final class VolunteerSimulation {
 
     var seconds: Double { timeline.now - timeline.start }
 
+    /// The accounts of which it has said that they make the checker fail.
+    var blamed: Set<String> { Set(notices.compactMap { if case .failsOn(let name, _) = $0 { name } else { nil } }) }
+
+    /// Those, and the accounts that it has given back while the checker may have been down.
+    var named: Set<String> {
+        blamed.union(notices.compactMap { if case .givenBackInDoubt(let name, _) = $0 { name } else { nil } })
+    }
+
     /// Runs until every account is answered or excused.
     func finish() {
         var open = plan.accounts.map(\.name)[...]

@@ -66,8 +66,7 @@ struct VolunteerSimulationTests {
             let simulation = VolunteerSimulation(plan)
             simulation.run { simulation.seconds > 600 }
 
-            let named = simulation.notices.compactMap { if case .failsOn(let name, _) = $0 { name } else { nil } }
-            #expect(named.sorted() == plan.accounts.prefix(counts.crashing).map(\.name))
+            #expect(simulation.named.sorted() == plan.accounts.prefix(counts.crashing).map(\.name))
             #expect(simulation.cluster.answered.count == counts.all - counts.crashing)
             #expect(simulation.outcomes == [])
         }
@@ -82,7 +81,7 @@ struct VolunteerSimulationTests {
         // No result follows the failures on the last account, so that one is tried for two minutes.
         simulation.run { simulation.seconds > 240 }
         #expect(!simulation.notices.contains { if case .resting = $0 { true } else { false } })
-        #expect(simulation.notices.count { if case .failsOn = $0 { true } else { false } } == 10)
+        #expect(simulation.named.count == 10)
         #expect(simulation.cluster.answered.count == 170)
     }
 

@@ -5,6 +5,8 @@ import Testing
 
 @Suite("A failed handshake is named by its cause", .needsRealNodes, .timeLimit(.minutes(1)))
 struct HandshakeTests {
+    private static let fingerprint = "4afa07f73bebd0bea5a5291e2e7249102c46340ccca356209548afd375d941e3"
+
     private func makeClient(_ node: StubNode, trusting file: String, patience: Double) throws -> ClusterClient {
         try ClusterClient(nodes: [node.address], trust: .pinned(file: file), patienceSeconds: patience)
     }
@@ -29,17 +31,36 @@ struct HandshakeTests {
     func firstStart(seconds: Double, words: Int) async throws {
         let authority = Authority.with { $0.certificate = Certificates.authority }
         let answer = StubAnswer.json(200, String(decoding: try JSONCoding.encode(authority), as: UTF8.self))
-        let fingerprint = "4afa07f73bebd0bea5a5291e2e7249102c46340ccca356209548afd375d941e3"
         let file = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString).pem"
         defer { try? FileManager.default.removeItem(atPath: file) }
         try await StubNode.with([answer], certificate: Certificates.node) { node in
             node.closeNextConnections(2)
             let told = Told()
-            let link = try InviteLink("\(node.address)/volunteer#invite=a,ca=\(fingerprint)")
+            let link = try InviteLink("\(node.address)/volunteer#invite=a,ca=\(Self.fingerprint)")
             try await link.saveAuthority(
                 to: file, proxies: .none, silent: SilentNodes(seconds: seconds) { told.add($0) })
             #expect(told.all.count == words)
             #expect(FileManager.default.fileExists(atPath: file))
+        }
+    }
+
+    @Test("the first use of an invite link waits for a while if a proxy answers 404", arguments: [45.0, 0])
+    func proxyAnswers(patience: Double) async throws {
+        let authority = Authority.with { $0.certificate = Certificates.authority }
+        let answer = StubAnswer.json(200, String(decoding: try JSONCoding.encode(authority), as: UTF8.self))
+        let file = NSTemporaryDirectory() + "dmcheck-\(UUID().uuidString).pem"
+        defer { try? FileManager.default.removeItem(atPath: file) }
+        try await StubNode.with([.json(404, "page not found"), answer], certificate: Certificates.node) { node in
+            let link = try InviteLink("\(node.address)/volunteer#invite=a,ca=\(Self.fingerprint)")
+            var failure = ""
+            do {
+                try await link.saveAuthority(
+                    to: file, proxies: .none, silent: SilentNodes(seconds: 60) { _ in }, patience: patience)
+            } catch {
+                failure = "\(error)"
+            }
+            #expect(failure.contains("status 404") == (patience == 0))
+            #expect(FileManager.default.fileExists(atPath: file) == (patience > 0))
         }
     }
 

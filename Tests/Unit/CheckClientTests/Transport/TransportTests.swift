@@ -212,6 +212,17 @@ struct TransportTests {
         }
     }
 
+    @Test("after a proxy's 404, the next node is asked")
+    func proxyWithoutRoute() async throws {
+        try await StubNode.with([.json(404, "page not found")]) { proxy in
+            try await StubNode.with([.json(200, "{}")]) { node in
+                try await ClusterClient.with(client([proxy.address, node.address])) { _ = try await $0.send(.health) }
+                #expect(proxy.requests.count == 1)
+                #expect(node.requests.count == 1)
+            }
+        }
+    }
+
     @Test(
         "a proxy's own problem document is no refusal by a node",
         arguments: [

@@ -63,7 +63,7 @@ struct CheckerWatchTests {
         world.answer(.registered)
         world.answer(.leases([]))
         world.answer(world.grant(world.lease("a", users: 180)))
-        for _ in 0..<20 {
+        for _ in 0...20 {
             world.failRun("a", "exit status 2")
             world.pass(0.5)
         }
@@ -143,23 +143,27 @@ struct CheckerWatchTests {
     func keepsFailing() {
         var world = holding(100)
         world.check("a", 1)
-        for pause in Array(repeating: 1.0, count: 21) + [15, 30, 60] {
+        world.pass(5)
+        world.answer(.received(Receipt(accepted: 1, remaining: 99, state: "open")))
+        let began = world.now
+        while !world.reports.contains(where: \.report.release), world.now < began + 300 {
             world.failRun("a", "exit status 1")
-            world.pass(pause)
-            world.endRun("control", failure: "exit status 1")
+            world.pass(0.5)
             world.grantNothing()
         }
-        #expect(world.notices.contains(.resting(failures: 3, seconds: 15)))
-        world.answer(.received(Receipt(accepted: 1, remaining: 99, state: "open")))
-        #expect(world.reports.isEmpty)
-        world.endRun("a", failure: "exit status 1")
+        #expect(world.notices.contains(.resting(failures: 14, seconds: 16)))
+        // At this speed, the first ten failures take 35 s, and no rest is shorter than 5 s.
+        #expect((170...180).contains(world.now - began))
         #expect(world.reports.last?.report == Report(results: [], release: true))
+
         world.answer(.received(Receipt(accepted: 0, remaining: 0, state: "released")))
         #expect(world.leaseRequests.isEmpty)
-        world.pass(120)
+        world.pass(128)
         world.answer(world.grant(world.lease("b", users: 3)))
+        world.endRun("b", failure: "exit status 1")
         #expect(world.inChecker["control"]?.map(\.screenName) == ["a_0"])
         world.check("control")
+        world.pass(5)
         #expect(world.begun.last == "b")
         #expect(world.reports.isEmpty)
     }

@@ -181,9 +181,16 @@ struct PlatformWorkTests {
             #expect(world.askedServices == [service])
             world.answer(world.grant(retryAfter: service == "sky" ? 5 : 1))
         }
-        world.pass(4)
-        #expect(world.askedServices.isEmpty)
+        for _ in 1...4 {
+            #expect(world.askedServices.isEmpty)
+            world.pass(1)
+            for service in ["follows", "press"] {
+                #expect(world.askedServices == [service], "a limit holds only for its service")
+                world.answer(world.grant(retryAfter: 1))
+            }
+        }
         world.pass(1)
+        #expect(world.askedServices == ["sky"])
         world.answer(VolunteerWorld.refusal("conflict", 409), to: .lease)
         #expect(world.askedServices == ["follows"] && world.outcome == nil)
     }

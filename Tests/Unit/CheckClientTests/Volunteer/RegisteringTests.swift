@@ -76,6 +76,23 @@ struct RegisteringTests {
         #expect(message.contains("cannot register"))
     }
 
+    @Test(
+        "it waits while a proxy answers 404, and names a wrong address within a minute",
+        arguments: [(30.0, false), (600, true)])
+    func proxyAnswers(seconds: Double, exits: Bool) {
+        var world = VolunteerWorld()
+        let began = world.now
+        world.give(.start)
+        while world.now < began + seconds {
+            world.answer(.failed(.malformedAnswer("status 404 without a problem document")))
+            guard world.outcome == nil else { break }
+            world.pass((world.wakeAt ?? .infinity) - world.now)
+        }
+        #expect(world.now - began < 60)
+        #expect("\(String(describing: world.outcome))".contains("check that --url names a node") == exits)
+        #expect(world.waitingCalls == (exits ? [] : [.register]))
+    }
+
     @Test("it exits on a certificate of another authority, because a retry cannot help")
     func untrusted() {
         var world = VolunteerWorld()

@@ -1,10 +1,9 @@
 import Values
 
-/// A look-up that shows whether a program works, after it has failed on several accounts in a row.
+/// A look-up of an account that a working program answers, after several runs have failed in a row.
 ///
-/// No number of such failures can show that, because a cluster hands out together the accounts that others have given back.
-/// So the program is asked about the account that it has answered last, or else about one that everybody knows. The
-/// result is not reported.
+/// If it fails too, the program is probably down. If it passes, that only permits further tries: the answer may come from a
+/// cache, or the leased accounts may differ from it. The result is not reported.
 struct ControlLookUp: Sendable {
     struct Account: Sendable {
         let user: UserReference
@@ -12,57 +11,47 @@ struct ControlLookUp: Sendable {
         let listService: ListService?
     }
 
-    private enum State: Sendable {
-        case notNeeded
-        case due(Account)
-        case underWay(Account)
-    }
+    private enum State: Sendable { case notNeeded, due, underWay, passed, failed }
 
     /// The name of its run, which belongs to no lease.
     static let run: String = "control"
 
+    /// Any result resets it.
     private var state: State = .notNeeded
-    private var lastAnswered: Account?
-    /// Whether it has failed since the program's last result.
-    private(set) var hasFailed: Bool = false
-    /// Whether the latest one was answered.
-    private(set) var hasPassed: Bool = false
+    /// The account that the program has answered last, or else one that everybody knows. A list must be known to be short.
+    private(set) var account: Account?
 
-    /// The account for which a run should begin.
-    var due: Account? { if case .due(let account) = state { account } else { nil } }
-    /// The account of the run, while its answer still matters.
-    var underWay: Account? { if case .underWay(let account) = state { account } else { nil } }
-    var isPending: Bool { due != nil || underWay != nil }
+    var isDue: Bool { state == .due }
+    /// Whether a run has begun whose answer still matters.
+    var isUnderWay: Bool { state == .underWay }
+    var isPending: Bool { isDue || isUnderWay }
+    var hasPassed: Bool { state == .passed }
+    var hasFailed: Bool { state == .failed }
+    var suggestsOutage: Bool { isPending || hasFailed }
 
     /// - Parameter failed: an account on which the program has failed. It tells the platform and the kind of result.
     mutating func request(after failed: Account) {
-        guard !isPending else { return }
-        let platform = ScreenName(failed.user.screenName)?.platform ?? .x
-        state = .due(lastAnswered ?? Account(user: platform.ownAccount, listService: failed.listService))
+        if account == nil, failed.listService == nil {
+            let platform = ScreenName(failed.user.screenName)?.platform ?? .x
+            account = Account(user: platform.ownAccount, listService: nil)
+        }
+        if account != nil, !isPending { state = .due }
     }
 
-    mutating func begin() {
-        if let due { state = .underWay(due) }
-    }
+    mutating func begin() { state = .underWay }
 
     func isAnswered(by result: CheckResult) -> Bool {
-        guard let underWay, result.screenName.lowercased() == underWay.user.screenName.lowercased() else {
+        guard isUnderWay, let account, result.screenName.lowercased() == account.user.screenName.lowercased() else {
             return false
         }
-        return result.isFinal && (result.list == nil) == (underWay.listService == nil)
+        return result.isFinal && (result.list == nil) == (account.listService == nil)
     }
 
-    /// Any result makes a control needless.
-    mutating func noteResult(for account: Account?) {
-        state = .notNeeded
-        hasFailed = false
-        lastAnswered = account ?? lastAnswered
-    }
+    mutating func end(hasPassed: Bool) { state = hasPassed ? .passed : .failed }
 
-    mutating func end(hasPassed: Bool) {
+    mutating func noteResult(for answered: Account?) {
         state = .notNeeded
-        hasFailed = !hasPassed
-        self.hasPassed = hasPassed
+        account = answered ?? account
     }
 }
 

@@ -5,8 +5,7 @@ import Values
 struct HeldLease: Sendable {
     /// The checker's work on this lease.
     private enum Run: Sendable {
-        /// No run is active. The next may start at `notBefore`.
-        case none(notBefore: Double)
+        case none
         /// A run is active. `silentSince` is its start or latest result; `isProductive` means that it gave a result.
         case underWay(silentSince: Double, isProductive: Bool)
     }
@@ -42,7 +41,7 @@ struct HeldLease: Sendable {
     private var patience: Double
     /// Waiting rows at which a report is sent.
     private var rowsPerReport: Int = Limits.rowsPerReport
-    private var run = Run.none(notBefore: -.infinity)
+    private var run = Run.none
     /// Users not handed to the checker yet, in the bucket's order.
     private(set) var waiting: ArraySlice<UserReference>
     /// Users in the checker, by folded name.
@@ -59,11 +58,9 @@ struct HeldLease: Sendable {
     private(set) var unanswered = 0
     /// Those of them that it would give none on again.
     private(set) var unanswerable: [String] = []
-    /// Those among these for which the checker may have been down.
-    private(set) var inDoubt: Set<String> = []
     /// How often a platform's answer has left each user out.
     private var omissions: [UserReference: Int] = [:]
-    private var suspects: Suspects = Suspects()
+    private(set) var suspects: Suspects = Suspects()
     /// Whether a run has hung. The next may hang on its first user.
     private var hasHung: Bool = false
     /// The number of output lines that were not results.
@@ -143,7 +140,7 @@ struct HeldLease: Sendable {
         beingChecked = [:]
         waiting = []
         for name in lists.keys { forgetList(of: name) }
-        run = .none(notBefore: .infinity)
+        run = .none
     }
 }
 
@@ -157,8 +154,8 @@ extension HeldLease {
 
     /// When a program may begin the next run; `nil` if it has one, or needs none.
     func nextRun(of checker: CheckerHealth) -> Double? {
-        guard case .none(let notBefore) = run, let user = waiting.first, !releasing else { return nil }
-        return max(notBefore, suspects.failuresAlone[user]?.nextAttempt(checker) ?? notBefore)
+        guard !isInRun, let user = waiting.first, !releasing else { return nil }
+        return suspects.failuresAlone[user]?.nextAttempt(workedAt: checker.workedAt) ?? -.infinity
     }
 
     var sizeOfNextRun: Int { suspects.sizeOfNextRun(from: waiting) }
@@ -167,6 +164,12 @@ extension HeldLease {
     var hasOnlySuspects: Bool {
         func isSuspect(_ user: UserReference) -> Bool { suspects.failuresAlone[user] != nil }
         return !isChecked && waiting.allSatisfy(isSuspect) && beingChecked.values.allSatisfy(isSuspect)
+    }
+
+    /// Whether a result is more likely to come from a new lease than from this one.
+    func isUnpromising(for checker: CheckerHealth) -> Bool {
+        let isSampled = checker.samplesLeases && suspects.failuresAlone.count >= Limits.triesOfSampledLease
+        return hasOnlySuspects || (isSampled && !isChecked)
     }
 
     /// When to stop work on a lease that cannot be renewed: just before its deadline, in time to give back the rest.
@@ -254,7 +257,7 @@ extension HeldLease {
 
     mutating func noteHang() { hasHung = true }
 
-    mutating func endRun(nextAt time: Double) { run = .none(notBefore: time) }
+    mutating func endRun() { run = .none }
 
     /// The time of a sleep does not count as silence of the checker.
     mutating func noteWaking(at now: Double) {
@@ -327,8 +330,7 @@ extension HeldLease {
     }
 
     /// Stops the work on one user, and drops what has been read of its list.
-    mutating func giveUp(on name: String, isInDoubt: Bool = false) {
-        if isInDoubt { inDoubt.insert(name) }
+    mutating func giveUp(on name: String) {
         forgetList(of: name)
         endList(of: name)
         waiting.removeAll { $0.screenName == name }

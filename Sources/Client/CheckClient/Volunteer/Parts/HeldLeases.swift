@@ -10,7 +10,7 @@ struct HeldLeases: Sendable {
     private var own: Set<String> { didSet { hasChanged = true } }
     /// Lost leases that are not announced yet.
     private var lost: LostLeases = LostLeases()
-    private var setAside: SetAsideUsers = SetAsideUsers()
+    private var setAside: SetAsideUsers
     private var listing: Retry = Retry()
     /// The questions about single saved leases, while the listing fails.
     private var inquiries: [String: Retry] = [:]
@@ -24,6 +24,7 @@ struct HeldLeases: Sendable {
     init(_ configuration: VolunteerConfiguration) {
         self.configuration = configuration
         own = Set(configuration.saved.leases)
+        setAside = SetAsideUsers(configuration)
     }
 
     var isEmpty: Bool { all.isEmpty }

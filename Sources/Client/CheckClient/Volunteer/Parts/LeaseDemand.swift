@@ -11,19 +11,20 @@ struct LeaseDemand {
     /// The service that is asked next.
     let service: String?
     let isForLists: Bool
+    let checker: CheckerHealth
     let cap: Int
     let outlook: Outlook
     let now: Double
 
-    func amount(hasCheckerWorked: Bool) -> Amount {
-        let isTrial = configuration.triesCheckerFirst && !hasCheckerWorked
+    var amount: Amount {
+        let isTrial = configuration.triesCheckerFirst && !checker.hasWorked
         return switch configuration.checkerKind {
         case .program, .sequential: isTrial ? trial(of: Limits.usersOfFirstRun) : (leasesForWorkers, nil)
         case .concurrent(let platform): isTrial ? trial(of: platform.usersPerRequest) : amountForPace(of: platform)
         }
     }
 
-    private var active: [HeldLease] { leases.filter { !$0.hasOnlySuspects && !$0.isStranded(now: now) } }
+    private var active: [HeldLease] { leases.filter { !$0.isUnpromising(for: checker) && !$0.isStranded(now: now) } }
 
     private func trial(of users: Int) -> Amount {
         (active.allSatisfy(\.isChecked) && leases.count < cap ? 1 : 0, users)

@@ -26,6 +26,8 @@ struct LeaseRequests: Sendable {
     private var hasMetCap: Bool = false
     /// Whether the pause has that cause, so that the next request is due as soon as a lease ends.
     private var waitsAtCap: Bool = false
+    /// See ``ServiceRotation/Pause/endsWhenIdle``.
+    private var pauseEndsWhenIdle: Bool = false
     /// Until this time, requests omit the fields that an older node has refused.
     private var omitsNewFieldsUntil: Double = 0
     /// The same for `watchOthers`, which is newer than those.
@@ -43,7 +45,9 @@ struct LeaseRequests: Sendable {
     /// The service that the pending request names.
     var service: String? { pending?.request.service }
 
-    func isDue(in agenda: inout Agenda) -> Bool { agenda.isDue(attempts.readyAt) }
+    func isDue(mayIdle: Bool, in agenda: inout Agenda) -> Bool {
+        (mayIdle && pauseEndsWhenIdle) || agenda.isDue(attempts.readyAt)
+    }
 
     func maySendNewFields(now: Double) -> Bool { now >= omitsNewFieldsUntil }
 
@@ -65,7 +69,9 @@ struct LeaseRequests: Sendable {
         let next = pending ?? (request, "\(keyPrefix)-\(requestsMade)", isIdlePoll)
         pending = next
         sentAt = agenda.now
-        waitsAtCap = false
+        // A pause that has ended early must not hold up the request after this one.
+        attempts.pause(0, now: agenda.now)
+        (waitsAtCap, pauseEndsWhenIdle) = (false, false)
         attempts.send(.lease(next.request, key: next.key), in: &agenda)
     }
 
@@ -88,9 +94,9 @@ struct LeaseRequests: Sendable {
     mutating func noteCap() { hasMetCap = true }
 
     /// If one of the services was at its cap, the end of a lease cuts the pause short.
-    mutating func pauseAfterRound(_ seconds: Double, now: Double) {
-        waitsAtCap = hasMetCap
-        pause(seconds, now: now)
+    mutating func pauseAfterRound(_ asked: ServiceRotation.Pause, now: Double) {
+        (waitsAtCap, pauseEndsWhenIdle) = (hasMetCap, asked.endsWhenIdle)
+        pause(asked.seconds, now: now)
     }
 
     mutating func noteEndOfLease(now: Double) {

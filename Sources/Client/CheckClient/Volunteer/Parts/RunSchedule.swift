@@ -11,6 +11,8 @@ struct RunSchedule: Sendable {
         let startedAt: Double
         /// The checker's failures when it began.
         fileprivate let earlierFailures: Int
+        /// ``CheckerHealth/workedAt`` when it began.
+        let workedAt: Double
         /// When a program that has answered everything is stopped.
         fileprivate var cancelAt: Double?
 
@@ -26,7 +28,7 @@ struct RunSchedule: Sendable {
     private(set) var window: LookupWindow
     /// The earliest start of the next concurrent run that keeps the pace.
     private var nextTurn: Double = 0
-    private(set) var checker: CheckerHealth = CheckerHealth()
+    private(set) var checker: CheckerHealth
     /// Whether look-ups were counted or settled since the work was last saved.
     private var hasChanged: Bool = false
 
@@ -34,6 +36,7 @@ struct RunSchedule: Sendable {
         self.configuration = configuration
         kind = configuration.checkerKind
         window = LookupWindow(speed: configuration.speed)
+        checker = CheckerHealth(secondsPerLookUp: window.seconds / Double(window.capacity))
     }
 
     var isIdle: Bool { runs.isEmpty }
@@ -60,21 +63,20 @@ struct RunSchedule: Sendable {
     }
 
     private func nextOfProgram(from choice: RunChoice, in agenda: inout Agenda) -> RunPlan? {
-        guard runs.count < configuration.workers else { return nil }
+        // A trial has few tries, so each waits for the outcome of the one before.
+        guard runs.count < (checker.failureOfTrial == nil ? configuration.workers : 1) else { return nil }
         let now = agenda.now
-        if let control = checker.control.due, runs[ControlLookUp.run] == nil {
+        if checker.control.isDue, let control = checker.control.account, runs[ControlLookUp.run] == nil {
             guard choice.available > 0, agenda.isDue(max(checker.restUntil, window.nextMoment(now: now))) else {
                 return nil
             }
             return RunPlan([(ControlLookUp.run, control.user)])
         }
 
-        // After a failure, only a user that has not failed yet can show whether the checker works.
-        let order = choice.leases.sorted { checker.hasJustFailed && !$0.hasOnlySuspects && $1.hasOnlySuspects }
-        for lease in order where now < lease.deadline && runs[lease.id] == nil {
+        for lease in order(of: choice.leases) where now < lease.deadline && runs[lease.id] == nil {
             // Lists that cannot be reported would soon pause all runs.
             guard !lease.isCutOff || !lease.hasLists else { continue }
-            guard let start = lease.nextRun(of: checker), agenda.isDue(max(start, checker.restUntil)) else { continue }
+            guard let start = lease.nextRun(of: checker), agenda.isDue(max(start, checker.nextRunAt)) else { continue }
             let wanted = min(lease.sizeOfNextRun, checker.largestRun, choice.available)
             let count = min(wanted, window.available(now: now))
             let isWorthStarting = count > 0 && !window.opensSoon(now: now)
@@ -85,6 +87,16 @@ struct RunSchedule: Sendable {
             break
         }
         return nil
+    }
+
+    /// After a failure, the leases that are most likely to give a result come first. Those in which every user has failed
+    /// take turns, because one of them may have failed only in an outage.
+    private func order(of leases: [HeldLease]) -> [HeldLease] {
+        guard checker.failedRuns != nil else { return leases }
+        func rank(_ lease: HeldLease) -> (failedUsers: Int, dueAt: Double) {
+            (lease.hasOnlySuspects ? .max : lease.suspects.failuresAlone.count, lease.nextRun(of: checker) ?? .infinity)
+        }
+        return leases.sorted { rank($0) < rank($1) }
     }
 
     private var spacing: Double { configuration.requestsPerSecond.map { 1 / $0 } ?? 0 }
@@ -129,11 +141,9 @@ struct RunSchedule: Sendable {
         }
         runs[name] = Run(
             users: plan.users, leases: leases, pageCharge: plan.page == nil ? nil : plan.charge, startedAt: now,
-            earlierFailures: checker.failures)
-        if name == ControlLookUp.run {
-            checker.beginControl()
-            runs[name]?.cancelAt = now + Limits.controlSeconds
-        }
+            earlierFailures: checker.failures, workedAt: checker.workedAt)
+        checker.noteRun(isControl: name == ControlLookUp.run, now: now)
+        if name == ControlLookUp.run { runs[name]?.cancelAt = now + Limits.controlSeconds }
 
         switch kind {
         case .program: window.take(plan.charge, now: now)
@@ -199,29 +209,24 @@ struct RunSchedule: Sendable {
 
     mutating func takeControlResult(_ result: CheckResult, now: Double) {
         guard checker.control.isAnswered(by: result) else { return }
-        checker.passControl(inRunOf: runs[ControlLookUp.run]?.startedAt ?? now)
+        checker.endControl(hasPassed: true, now: now)
         noteLastResult(for: ControlLookUp.run, now: now)
     }
 
-    mutating func failControl() { checker.failControl() }
-    mutating func note(_ failure: String, on account: ControlLookUp.Account?) { checker.note(failure, on: account) }
+    mutating func failControl(now: Double) { checker.endControl(hasPassed: false, now: now) }
+    mutating func noteFailedRun(_ reason: String, on account: ControlLookUp.Account?, now: Double) {
+        checker.noteFailedRun(reason, on: account, now: now)
+    }
+    mutating func noteHang() { checker.noteHang() }
     mutating func noteChargedFailure() { checker.noteChargedFailure() }
     mutating func backOff(now: Double) { checker.backOff(now: now) }
     mutating func rest(_ seconds: Double, now: Double) { checker.rest(seconds, now: now) }
 
-    /// Counts a failure against the checker, and lets one that has worked rest after several.
-    mutating func countFailure(in agenda: inout Agenda) {
-        checker.failed()
-        guard checker.hasWorked, checker.failures >= Limits.checkerFailures else { return }
-        let seconds = checker.restAfterFailures(now: agenda.now)
-        agenda.say(.resting(failures: checker.failures, seconds: seconds))
-    }
-
-    /// Whether a checker that has just failed is broken. Only one that has never worked can be: if it is at fault or keeps
-    /// hanging, or at once if a retry would have to wait for the platform's limit.
+    /// Whether a checker that has just failed is broken. Only one on trial can be: if it has used up its tries, or at
+    /// once if a retry would have to wait for the platform's limit.
     func isCheckerBroken(now: Double) -> Bool {
         let mustWait = isIdle && window.nextMoment(now: now) >= now + Limits.shownWaitSeconds
-        return !checker.hasWorked && (mustWait || checker.isAtFault || checker.failures >= Limits.checkerFailures)
+        return checker.hasFailedTrial || (mustWait && !checker.hasWorked)
     }
 
     // MARK: Saved work

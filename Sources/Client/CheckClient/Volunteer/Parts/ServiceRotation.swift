@@ -4,13 +4,25 @@ import Values
 ///
 /// Once a whole round has found no work, the volunteer is idle. It then waits in long polls, each for one service, which
 /// the node also ends for new work in another.
+///
+/// The delay of an empty answer holds only for its service. Otherwise a crowd that waits for one service would keep the
+/// volunteer from the work of the others (I24).
 struct ServiceRotation: Sendable {
+    /// The time without a request that follows a round.
+    struct Pause: Sendable {
+        let seconds: Double
+        /// Whether it only spares the node the short requests of a busy volunteer. An idle one waits in a long poll.
+        var endsWhenIdle: Bool = false
+    }
+
     private let configuration: VolunteerConfiguration
     /// The first one is asked next. It is empty only until the cluster has first listed its services.
     private(set) var names: [String]
     private var listing: Retry = Retry()
-    /// The answers of this round, none of which has granted a lease.
-    private var round: [(pause: Double, lacksWork: Bool)] = []
+    /// The services that this round has asked in vain, and those whose delay from an earlier round is not over.
+    private var round: [String: (delay: Double, lacksWork: Bool)] = [:]
+    /// How often this round has turned to a service because the node said that it has work.
+    private var followedHints: Int = 0
     /// How long the next poll waits; `nil` unless the volunteer is idle.
     private(set) var idleSeconds: Int?
     /// The services that the volunteer cannot work for, and has already told its user about.
@@ -38,45 +50,50 @@ struct ServiceRotation: Sendable {
     }
 
     /// Whether all services but the next have just been without work.
-    var isAtEndOfEmptyRound: Bool { round.count + 1 >= names.count && round.allSatisfy(\.lacksWork) }
+    var isAtEndOfEmptyRound: Bool { names.dropFirst().allSatisfy { round[$0]?.lacksWork == true } }
 
     mutating func advanceAfterGrant() {
         rotate()
-        round = []
-        idleSeconds = nil
+        (round, followedHints, idleSeconds) = ([:], 0, nil)
     }
 
     /// Turns to the next service after an empty answer. If none is left to ask now, returns the pause before the next request.
     ///
     /// - Parameters:
-    ///   - pause: what this answer asks for.
+    ///   - delay: what this answer asks for.
     ///   - mayIdle: whether the volunteer has nothing else to do.
-    mutating func advance(after grant: Grant, wait: LeaseRequests.Wait, pause: Double, mayIdle: Bool) -> Double? {
+    mutating func advance(
+        after grant: Grant, of service: String, wait: LeaseRequests.Wait, delay: Double, mayIdle: Bool
+    ) -> Pause? {
         rotate()
-        round.append((pause, grant.lacksWork))
-        let isIdle = mayIdle && round.allSatisfy(\.lacksWork)
+        round[service] = (delay, grant.lacksWork)
+        let lacksWork = round.values.allSatisfy(\.lacksWork)
         let lastSeconds: Int? = exchange(&idleSeconds, with: nil)
 
         switch wait {
         case .whole(let seconds) where grant.lacksWork:
             turn(toFirstOf: grant.servicesWithWork)
-            round = []
+            (round, followedHints) = ([:], 0)
             if mayIdle { idleSeconds = min(2 * seconds, Limits.idlePollSeconds.longest) }
-            return 0
-        case .cutShort(wasWatching: true) where isIdle:
-            // The work may be of no use, as during a cool-down. So the polls stay long, and the round limits their number.
-            if turn(toFirstOf: grant.servicesWithWork), round.count <= names.count {
+            return Pause(seconds: 0)
+        case .cutShort(wasWatching: true) where mayIdle && lacksWork:
+            // The work may be of no use, as during a cool-down. So the polls stay long, and their number is limited.
+            if followedHints < names.count, turn(toFirstOf: grant.servicesWithWork) {
+                followedHints += 1
                 idleSeconds = lastSeconds ?? Limits.idlePollSeconds.first
                 return nil
             }
             idleSeconds = Limits.idlePollSeconds.first
-            return max(endRound(), Limits.falseAlarmPauseSeconds)
+            return Pause(seconds: endRound(after: grant, pausingAtLeast: Limits.falseAlarmPauseSeconds))
         case .none, .cutShort, .whole:
-            guard round.count >= names.count else { return nil }
-            if isIdle { idleSeconds = Limits.idlePollSeconds.first }
-            return endRound()
+            guard !turn(toFirstOf: servicesToAsk) else { return nil }
+            if mayIdle, lacksWork { idleSeconds = Limits.idlePollSeconds.first }
+            let hasAskedToWait = if case .none = wait { false } else { true }
+            return Pause(seconds: endRound(after: grant), endsWhenIdle: lacksWork && !hasAskedToWait)
         }
     }
+
+    private var servicesToAsk: [String] { names.filter { round[$0] == nil } }
 
     private mutating func rotate() {
         if !names.isEmpty { names.append(names.removeFirst()) }
@@ -90,8 +107,19 @@ struct ServiceRotation: Sendable {
         return true
     }
 
-    /// Returns the longest pause that its answers have asked for.
-    private mutating func endRound() -> Double { exchange(&round, with: []).map(\.pause).max() ?? 0 }
+    /// Returns the pause until the first service may be asked again. The others keep the rest of their delays, unless those
+    /// were for lack of work and the node says that work has come.
+    private mutating func endRound(after grant: Grant, pausingAtLeast shortest: Double = 0) -> Double {
+        let pause = max(shortest, names.map { round[$0]?.delay ?? 0 }.min() ?? 0)
+        for (service, answer) in round {
+            let hasNewWork = answer.lacksWork && grant.servicesWithWork?.contains(service) == true
+            let waitsLonger = answer.delay > pause && !hasNewWork && names.contains(service)
+            round[service] = waitsLonger ? (answer.delay - pause, answer.lacksWork) : nil
+        }
+        followedHints = 0
+        turn(toFirstOf: servicesToAsk)
+        return pause
+    }
 
     /// Drops a service that refuses leases, unless it is the only one. Returns whether another is left to ask.
     mutating func drop(_ name: String?) -> Bool {

@@ -1,8 +1,8 @@
 /// Finds the user on which a checker of one's own fails, so that it holds back no other.
 ///
 /// The users of a failed run are tried again in groups, and those of a failed group one by one. A failure alone does not
-/// show whether the user or the checker is at fault. Other users do: the user is to blame if the checker has answered one
-/// of them since, and the checker if it also fails on a ``ControlLookUp``.
+/// show whether the user or the checker is at fault. The user is to blame only if the checker has answered another leased
+/// user that it was asked about after that failure.
 struct Suspects: Sendable {
     /// The failures on one user.
     struct Record: Sendable {
@@ -11,11 +11,15 @@ struct Suspects: Sendable {
         fileprivate var lastAt: Double
 
         /// Whether the checker may have been down all the time.
-        func isInDoubt(_ checker: CheckerHealth) -> Bool { checker.workedAt < firstAt }
+        ///
+        /// - Parameter workedAt: see ``CheckerHealth/workedAt``.
+        func isInDoubt(workedAt: Double) -> Bool { workedAt < firstAt }
 
-        /// `nil` after the last attempt.
-        func nextAttempt(_ checker: CheckerHealth) -> Double? {
-            let pauses = isInDoubt(checker) ? Limits.attemptPauses.inDoubt : Limits.attemptPauses.usual
+        /// `nil` after the last attempt. Among many failing users, the attempts come late and are fewer.
+        func nextAttempt(workedAt: Double) -> Double? {
+            let isInDoubt = isInDoubt(workedAt: workedAt)
+            let pauses = isInDoubt ? Limits.attemptPauses.inDoubt : Limits.attemptPauses.usual
+            if isInDoubt, lastAt >= firstAt + pauses.reduce(0, +) { return nil }
             return pauses.dropFirst(count - 1).first.map { lastAt + $0 }
         }
     }

@@ -23,7 +23,7 @@ extension Volunteer {
         let users = plan.users.map { $0.user }
         let isControl = name == ControlLookUp.run
         if let service = isControl
-            ? runs.checker.control.underWay?.listService : leases[plan.users[0].lease]?.listService
+            ? runs.checker.control.account?.listService : leases[plan.users[0].lease]?.listService
         {
             agenda.emit(.list(run: name, ListJob(service: service, users: users, page: plan.page)))
         } else {
@@ -34,7 +34,7 @@ extension Volunteer {
     mutating func take(_ found: CheckResult, for lease: String) {
         guard lease != ControlLookUp.run else { return runs.takeControlResult(found, now: agenda.now) }
 
-        let asked = leases[lease]?.beingChecked[found.screenName.lowercased()].map { account(of: $0, in: lease) }
+        let control = leases[lease].flatMap { Self.control(answeredBy: found, in: $0) }
         var result = found
         if let profile = found.profile { result.profile = leases[lease]?.wanted(profile, of: found.screenName) }
         spending.keep(result, now: agenda.now)
@@ -45,15 +45,21 @@ extension Volunteer {
         case .refused(let notice): remark(notice, on: lease)
         case .taken(let isPaged):
             // A checker that always crashes in the middle of a list does not work.
-            if result.isFinal { runs.noteSuccess(of: lease, on: asked, now: agenda.now) }
+            if result.isFinal { runs.noteSuccess(of: lease, on: control, now: agenda.now) }
             // A list that is never begun costs no page.
             if result.list != nil, !isPaged { counters.outlook.lists += 1 }
             if leases[lease]?.beingChecked.isEmpty == true { runs.noteLastResult(for: lease, now: agenda.now) }
         }
     }
 
-    private func account(of user: UserReference, in lease: String) -> ControlLookUp.Account {
-        ControlLookUp.Account(user: user, listService: leases[lease]?.listService)
+    /// The account of a result, unless asking for it again may take long or cost much.
+    private static func control(answeredBy result: CheckResult, in lease: HeldLease) -> ControlLookUp.Account? {
+        guard let user = lease.beingChecked[result.screenName.lowercased()] else { return nil }
+        if let list = result.list {
+            let length = (lease.lists[user.screenName]?.count ?? 0) + list.related.count
+            guard result.verdict == .listed, length <= Limits.usersOfControlList else { return nil }
+        }
+        return ControlLookUp.Account(user: user, listService: lease.listService)
     }
 
     mutating func remark(_ notice: VolunteerNotice, on lease: String) {
@@ -94,7 +100,8 @@ extension Volunteer {
         }
 
         let left = takeBackUsers(of: run, in: id)
-        let hasDoneNothing = !lease.isProductive && !left.isEmpty
+        // The beginning of a list does not end a trial.
+        let hasDoneNothing = !left.isEmpty && !(lease.isProductive && runs.checker.hasWorked)
         if let failure = failure ?? (hasDoneNothing ? "it ended without a single result" : nil) {
             retry(left, of: run, in: id, after: failure)
         } else if !left.isEmpty {
@@ -104,18 +111,24 @@ extension Volunteer {
     }
 
     private mutating func endControl(failure: String) {
-        guard let unanswered = runs.checker.control.underWay else { return }
+        guard runs.checker.control.isUnderWay, let unanswered = runs.checker.control.account else { return }
         counters.crashes += 1
-        runs.failControl()
+        runs.failControl(now: agenda.now)
         agenda.say(.checkerFailed("\(failure), also on the control account \(unanswered.user.screenName)"))
-        if runs.isCheckerBroken(now: agenda.now) { stop(Self.brokenChecker(failure)) }
+        guard !runs.isCheckerBroken(now: agenda.now) else { return stop(Self.brokenChecker(failure)) }
+
+        let checker = runs.checker
+        if let failed = checker.failedRuns, checker.restUntil >= agenda.now + Limits.shownWaitSeconds {
+            agenda.say(.resting(failures: failed.count, seconds: (checker.restUntil - agenda.now).rounded()))
+        }
+        for lease in leases.all where checker.seemsDown && !lease.isInRun { giveUp(lease.id) }
     }
 
     /// Returns the users that a program has not answered, in their order.
     private mutating func takeBackUsers(of run: RunSchedule.Run, in id: String) -> [UserReference] {
         leases.change(id) { lease in
             lease.restartLists()
-            lease.endRun(nextAt: agenda.now)
+            lease.endRun()
             return lease.takeBack(run.names(in: id))
         } ?? []
     }
@@ -125,43 +138,53 @@ extension Volunteer {
     {
         counters.crashes += 1
         let record = leases.change(id) { $0.noteFailure(leaving: users, of: run, now: agenda.now) } ?? nil
-        let isRepeated = record.map { $0.count > 1 } ?? false
-        // Another failure on the same user says nothing new about the checker.
-        let newlyFailed = isRepeated ? nil : users.first.map { account(of: $0, in: id) }
-        runs.note(failure, on: newlyFailed)
-        if let record, isLastAttempt(record) {
-            return blame(users[0], in: id, for: failure, isInDoubt: record.isInDoubt(runs.checker))
+        // A result that has come during this run does not make its failure the user's fault.
+        let isLastAttempt = record.map { $0.nextAttempt(workedAt: run.workedAt) == nil } ?? false
+        if let record, isLastAttempt, !runs.checker.control.suggestsOutage {
+            giveBack(users[0], of: id, after: failure, isInDoubt: record.isInDoubt(workedAt: run.workedAt))
+        } else {
+            leases.change(id) { $0.retry(users) }
+            let isRepeated = record.map { $0.count > 1 } ?? false
+            agenda.say(.checkerFailed(isRepeated ? "\(failure), again on \(users[0].screenName)" : failure))
         }
 
-        let pause = runs.checker.retrySeconds
-        leases.change(id) { lease in
-            lease.retry(users)
-            lease.endRun(nextAt: agenda.now + pause)
+        let failed = users.first.map { ControlLookUp.Account(user: $0, listService: leases[id]?.listService) }
+        runs.noteFailedRun(failure, on: failed, now: agenda.now)
+        guard !runs.isCheckerBroken(now: agenda.now) else { return stop(Self.brokenChecker(failure)) }
+        makeRoom(after: failure)
+    }
+
+    /// Gives back the oldest lease if failing users fill the cap. Only other users can show whether the checker works.
+    private mutating func makeRoom(after failure: String) {
+        let checker = runs.checker
+        let held = leases.withoutStranded(now: agenda.now)
+        guard leases.all.count >= requests.cap, held.allSatisfy({ $0.isUnpromising(for: checker) }),
+            checker.mayMakeRoom(now: agenda.now), let oldest = held.first(where: { !$0.isInRun })
+        else { return }
+
+        for user in oldest.waiting where oldest.suspects.failuresAlone[user] != nil {
+            giveBack(user, of: oldest.id, after: failure, isInDoubt: true)
         }
-        agenda.say(.checkerFailed(isRepeated ? "\(failure), again on \(users[0].screenName)" : failure))
-
-        if runs.checker.isAtFault, !isRepeated, runs.isFirstToFail(run) { runs.countFailure(in: &agenda) }
-        if runs.isCheckerBroken(now: agenda.now) { stop(Self.brokenChecker(failure)) }
-        if runs.checker.seemsDown { giveUp(id) }
+        giveUp(oldest.id)
     }
 
-    /// At the cap, further attempts would keep the volunteer from the other users, which alone can end a doubt.
-    private func isLastAttempt(_ record: Suspects.Record) -> Bool {
-        if leases.all.count >= requests.cap, record.count >= Limits.checkerFailures { return true }
-        return record.nextAttempt(runs.checker) == nil
+    private mutating func giveBack(_ user: UserReference, of lease: String, after failure: String, isInDoubt: Bool) {
+        let name = user.screenName
+        leases.change(lease) { $0.giveUp(on: name) }
+        agenda.say(isInDoubt ? .givenBackInDoubt(screenName: name, failure) : .failsOn(screenName: name, failure))
     }
 
-    private mutating func blame(_ user: UserReference, in lease: String, for failure: String, isInDoubt: Bool = false) {
-        leases.change(lease) { $0.giveUp(on: user.screenName, isInDoubt: isInDoubt) }
-        agenda.say(.failsOn(screenName: user.screenName, failure))
+    /// Ends a trial for which the cluster has no further user, unless a control permits it to wait for some. A failure on
+    /// a single user is too little evidence.
+    mutating func stopIfTrialIsOver() {
+        let checker = runs.checker
+        guard let failure = checker.failureOfTrial, !checker.control.isPending, !checker.control.hasPassed,
+            leases.all.allSatisfy(\.hasOnlySuspects), leases.all.reduce(0, { $0 + $1.unchecked }) > 1
+        else { return }
+        stop(Self.brokenChecker(failure))
     }
 
-    /// How the volunteer ends if it can get no further user, and its checker has failed on all so far.
-    var failedTrial: VolunteerOutcome? {
-        leases.all.allSatisfy(\.hasOnlySuspects) ? runs.checker.failureOfTrial.map(Self.brokenChecker) : nil
-    }
-
-    private static func brokenChecker(_ failure: String) -> VolunteerOutcome {
+    static func brokenChecker(_ failure: String) -> VolunteerOutcome {
         .failed("the checker does not give a single result: \(failure); try it by hand on one user")
     }
 
@@ -184,7 +207,7 @@ extension Volunteer {
                 continue
             }
             counters.crashes += 1
-            runs.countFailure(in: &agenda)
+            runs.noteHang()
             if runs.isCheckerBroken(now: agenda.now) { stop(Self.brokenChecker(silence)) }
         }
     }
@@ -196,7 +219,7 @@ extension Volunteer {
             lease.noteHang()
             lease.retry(left.filter { $0 != cause })
         }
-        if let cause { blame(cause, in: id, for: failure) }
+        if let cause { giveBack(cause, of: id, after: failure, isInDoubt: false) }
         cancelRuns(of: id)
     }
 }

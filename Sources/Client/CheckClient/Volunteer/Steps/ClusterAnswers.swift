@@ -72,6 +72,7 @@ extension Volunteer {
 
     private mutating func registered() {
         registration.succeeded()
+        proxyAnswersSince = nil
         waits.end(.registering)
         agenda.say(.registered)
         if case .registering = phase { phase = .listingLeases }
@@ -79,9 +80,12 @@ extension Volunteer {
 
     private mutating func registrationFailed(_ error: ClientError) {
         guard case .registering = phase else { return }
+        let since = proxyAnswersSince ?? agenda.now
+        proxyAnswersSince = error.isMalformedAnswer ? since : nil
         let isHopeless =
             switch error {
-            case .untrusted, .malformedAnswer: leases.isEmpty
+            case .untrusted: leases.isEmpty
+            case .malformedAnswer: leases.isEmpty && agenda.now >= since + Limits.restartSeconds
             case .refused, .unreachable, .badInput, .cancelled: !error.isTransient
             }
         guard !isHopeless else { return stop(.failed("cannot register: \(error)")) }

@@ -8,8 +8,9 @@ extension Volunteer {
         guard requests.finalRefusal == nil else { return (0, nil) }
         return LeaseDemand(
             configuration: configuration, leases: leases.all, service: services.next,
-            isForLists: services.isNextForLists, cap: requests.cap, outlook: counters.outlook, now: agenda.now
-        ).amount(hasCheckerWorked: runs.checker.hasWorked)
+            isForLists: services.isNextForLists, checker: runs.checker, cap: requests.cap, outlook: counters.outlook,
+            now: agenda.now
+        ).amount
     }
 
     private var affordableUsers: Int {
@@ -37,7 +38,7 @@ extension Volunteer {
     }
 
     mutating func wantsLeases() -> Bool {
-        guard requests.isDue(in: &agenda), agenda.isDue(runs.checker.restUntil) else { return false }
+        guard requests.isDue(mayIdle: mayIdle, in: &agenda), agenda.isDue(runs.checker.restUntil) else { return false }
         return !spending.isUsedUp && affordableUsers > 0 && demand.leases > 0
     }
 
@@ -90,13 +91,15 @@ extension Volunteer {
         // The held leases may be the reason for a limit, so a busy volunteer asks again soon.
         let longestPause = isBusy && !grant.lacksWork ? Limits.idleRetrySeconds : .infinity
         let asked = min(grant.retryAfterSeconds ?? 1, longestPause)
-        guard let pause = services.advance(after: grant, wait: wait, pause: asked, mayIdle: mayIdle) else { return }
+        guard let pause = services.advance(after: grant, of: service, wait: wait, delay: asked, mayIdle: mayIdle) else {
+            return
+        }
         requests.pauseAfterRound(pause, now: agenda.now)
 
-        let isTrialOver = grant.emptyReason == .noWork && !runs.checker.control.isPending
-        if let failedTrial, isTrialOver, !isStopping { stop(failedTrial) }
+        if grant.emptyReason == .noWork, !isStopping { stopIfTrialIsOver() }
         guard leases.isEmpty, !isStopping else { return }
-        waits.announceNoGrant(grant, from: services.names, pause: pause, clockOffset: leases.clockOffset, in: &agenda)
+        waits.announceNoGrant(
+            grant, from: services.names, pause: pause.seconds, clockOffset: leases.clockOffset, in: &agenda)
     }
 
     mutating func leasingFailed(_ error: ClientError) {
@@ -225,7 +228,7 @@ extension Volunteer {
 
         if spending.isUsedUp {
             guard leases.isEmpty, !requests.isUnderWay else { return }
-            if let failedTrial { return finish(failedTrial) }
+            if let failure = runs.checker.failureOfTrial { return finish(Self.brokenChecker(failure)) }
             agenda.say(.limitReached(users: configuration.limit ?? spending.lookUps))
             finish(.stopped)
         } else if let reopening = spending.reopening(now: agenda.now) {

@@ -29,7 +29,7 @@ extension Volunteer {
         for id in run.leases {
             leases.change(id) { lease in
                 left.append((id, lease.takeBack(run.names(in: id).sorted())))
-                if !runs.hasRun(for: id) { lease.endRun(nextAt: agenda.now) }
+                if !runs.hasRun(for: id) { lease.endRun() }
             }
         }
 
@@ -81,7 +81,7 @@ extension Volunteer {
 
         let pause = VolunteerNotice.duration(checker.restUntil - agenda.now)
         if !agenda.hasJustWoken { agenda.say(.checkerFailed("\(reason); trying again in \(pause)")) }
-        if checker.failures >= Limits.platformFailuresBeforeRelease {
+        if checker.seemsDown {
             for lease in leases.all { giveUp(lease.id) }
         }
     }
