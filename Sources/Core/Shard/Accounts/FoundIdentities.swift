@@ -15,7 +15,9 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
 
     /// Applies the id and name of a new verdict. It is the newest one, so earlier verdicts need not be read.
     func take(_ observed: NameObservation, of user: UserRow) throws {
-        guard !user.past.doubtedLeases.contains(observed.lease) else { return try recheckDoubted(user) }
+        guard try !user.past.doubtedLeases.contains(observed.lease) || confirmsWithdrawnID(observed, of: user) else {
+            return try recheckDoubted(user)
+        }
         var user: UserRow = user
         if user.account == nil, let id = observed.account {
             try setAccount(id, of: &user, isFound: true)
@@ -83,14 +85,26 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
         try users.mark(user.uid, .listedID)
     }
 
-    /// Lets the doubted results count again if the user has got back the id that their leases contained. That is so unless
-    /// a list or a check has ever given another.
-    private func endDoubts(of user: inout UserRow) throws {
-        guard context.version.includes(.taskReasons), !user.past.doubtedLeases.isEmpty, let id = user.account else {
-            return
+    /// Whether a lease that was granted before a revert has found the withdrawn id under the user's own name. The id would
+    /// have stayed if that result had arrived first.
+    private func confirmsWithdrawnID(_ observed: NameObservation, of user: UserRow) throws -> Bool {
+        guard context.version.includes(.taskReasons), user.account == nil, let id = user.past.withdrawnID else {
+            return false
         }
+        return try observed.account == id && observed.name == .own && isOnlyID(id, of: user)
+    }
+
+    /// Whether no list and no check has ever given the user another id.
+    private func isOnlyID(_ id: AccountID, of user: UserRow) throws -> Bool {
         let found = try observations.observedTasks(upTo: user.last).flatMap(\.observations).compactMap(\.row.account)
-        guard user.past.withdrawnID ?? id == id, found.allSatisfy({ $0 == id }) else { return }
+        return user.past.withdrawnID ?? id == id && found.allSatisfy { $0 == id }
+    }
+
+    /// Lets the doubted results count again if the user has got back the id that their leases contained.
+    private func endDoubts(of user: inout UserRow) throws {
+        guard context.version.includes(.taskReasons), !user.past.doubtedLeases.isEmpty, let id = user.account,
+            try isOnlyID(id, of: user)
+        else { return }
 
         user.past.doubtedLeases = 0..<0
         try users.saveNameAndPast(of: &user)
