@@ -20,6 +20,10 @@ export async function until(what, probe) {
   throw new Error(`timed out waiting until ${what}`, { cause });
 }
 
+// Chromium draws parts of its own window as web pages, also without a screen. They cost a second of processor time for each tab.
+const unusedFeatures = ["WebUIOmniboxPopup", "WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup", "PreloadTopChromeWebUI",
+  "SpareRendererForSitePerProcess", "InitialWebUI", "WebUIReloadButton"];
+
 export class Chromium {
   /** Uncaught exceptions and violations of the content security policy, in any tab. */
   errors = [];
@@ -31,6 +35,8 @@ export class Chromium {
     this.process = spawn(program, [
       "--headless", "--remote-debugging-pipe", `--user-data-dir=${profile}`, "--no-sandbox", "--disable-gpu",
       "--disable-dev-shm-usage", "--hide-scrollbars", "--disable-smooth-scrolling", ...checks, "--no-proxy-server",
+      "--no-first-run", "--disable-extensions", "--disable-component-extensions-with-background-pages", "--disable-component-update",
+      `--disable-features=${unusedFeatures}`,
       "--disable-background-networking", "--host-resolver-rules=MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "about:blank",
     ], { stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"] });
     let rest = "";
