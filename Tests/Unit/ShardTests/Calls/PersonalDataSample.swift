@@ -23,8 +23,8 @@ enum PersonalDataSample {
         result.listEntries = [
             StoredListEntry(service: .dmcheck, owner: mention, listed: mention, names: [name("b")], relations: [])
         ]
-        result.roles = DatasetRole.Kind.allCases.map {
-            DatasetRole(dataset: DatasetName("people")!, kind: $0, text: "a")
+        result.roles = DatasetRole.Kind.allCases.compactMap { kind in
+            DatasetName("people").map { DatasetRole(dataset: $0, kind: kind, text: "a") }
         }
         return result
     }
