@@ -26,6 +26,8 @@ final class UpgradeTests {
             let heldLease = try await fill(cluster)
             let followers = oldStateVersion >= StateVersion.reach ? try await MixedFollowers(in: cluster) : nil
             let crawl = oldStateVersion >= StateVersion.relationsAndTrust ? try await MixedCrawl(in: cluster) : nil
+            let stopped =
+                oldStateVersion >= StateVersion.discoveryPasses ? try await MixedStoppedCrawl(in: cluster) : nil
             try await crawl?.advance(at: 1)
             try await cluster.replace(1, with: .new)
             // This comes before the other datasets on Bluesky, which must stay unchecked.
@@ -36,6 +38,7 @@ final class UpgradeTests {
             ]
             for (number, version) in steps {
                 try await crawl?.advance(at: min(number, cluster.nodes.count))
+                try await stopped?.advance(at: min(number, cluster.nodes.count))
                 if number > cluster.nodes.count {
                     try await cluster.join(number, with: version)
                 } else {
@@ -47,6 +50,7 @@ final class UpgradeTests {
             try await cluster.replace(5, with: .new)
             try await checkUpgraded(cluster, heldLease: heldLease)
             try await crawl?.finish(at: 5)
+            try await stopped?.finish(at: 5)
             try await checkNewFeatures(cluster)
             try await checkDatasets(cluster)
             try await followers?.nextMonth(by: .old, at: 3)

@@ -34,6 +34,8 @@ has_addresses: bool = "--state" in subprocess.run([program, "client", "list", "-
 version: list[int] = list(map(int, re.findall(r"\d+", subprocess.run([program, "--version"], capture_output=True, text=True).stdout)))
 # Whether it has state version 13.
 has_shared_deliveries: bool = version >= [0, 8]
+# Whether it has state version 14.
+has_stops: bool = version >= [0, 9]
 
 
 def until(condition):
@@ -74,7 +76,10 @@ class Node:
         return [json.loads(line) for line in text.splitlines()] if "}\n{" in text else json.loads(text)
 
     def tool(self, *words):
-        return subprocess.run([program, *words, "--data", self.data], check=True, capture_output=True, text=True).stdout
+        run = subprocess.run([program, *words, "--data", self.data], capture_output=True, text=True)
+        if run.returncode:
+            sys.exit(f"record: {run.stderr}")
+        return run.stdout
 
     def register(self, client, **capability):
         self.call("PUT", f"/v1/clients/{client}",

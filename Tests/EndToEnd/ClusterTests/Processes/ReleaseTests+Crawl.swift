@@ -4,26 +4,23 @@ import TestSupport
 import Testing
 
 extension RealNodes.ReleaseTests {
-    private static let withCrawl = releases.filter {
-        FileManager.default.fileExists(atPath: "\(recordings)/\($0)/crawl.tar.gz")
-    }
+    private static let withCrawl = releases(with: "crawl.tar.gz")
+    private static let withStoppedCrawl = releases(with: "stopped.tar.gz")
+    /// The recorded `maxDepth`.
+    private static let deepest = 3
 
-    /// The rule of `Tests/Fixtures/Releases/record`.
-    private func follows(of name: String) -> [String] {
-        let number = Int(name.dropFirst()) ?? 0
-        return (1...6).map { "c\((7 * number + $0 * $0) % 997)" }
+    private static func releases(with file: String) -> [String] {
+        releases.filter { FileManager.default.fileExists(atPath: "\(recordings)/\($0)/\(file)") }
     }
 
     @Test(
         "its crawl under way ends with the true accounts, depths and follows", arguments: withCrawl,
         ["crawl.tar.gz", "crawl.backup.gz"])
     func crawl(release: String, file: String) async throws {
-        var depths = ["c0": 0]
-        for depth in 1...3 { depths.merge(depths.keys.flatMap(follows).map { ($0, depth) }, uniquingKeysWith: min) }
-
+        let depths = depths(from: ["c0"], upTo: Self.deepest)
         try await unpack(file, of: release)
         try await serve(options: ["--zone", "east"]) { api in
-            let counts = try await finishCrawl(at: api)
+            let counts = try await finishCrawl(at: api).counts
             #expect(counts["done"].int == depths.count)
             // A restore follows the lists again, and counts nothing twice or for the first time.
             if file == "crawl.tar.gz" { #expect(counts["discovery"]["discovered"].int == depths.count - 1) }
@@ -32,13 +29,7 @@ extension RealNodes.ReleaseTests {
                 #expect(user["depth"].int == depth, "\(name)")
             }
 
-            let table = try await api.operate(.GET, "/v1/export?what=follows&format=csv").text
-            let edges = table.split(whereSeparator: \.isNewline).dropFirst().map {
-                $0.split(separator: ",").prefix(2).joined(separator: ",")
-            }
-            // A node drops an account from its own list.
-            let truth = depths.keys.flatMap { name in follows(of: name).filter { $0 != name }.map { "\(name),\($0)" } }
-            #expect(edges.sorted() == truth.sorted())
+            try await expectFollows(of: depths.keys, at: api)
             if file == "crawl.tar.gz" {
                 let cluster = try await api.operate(.GET, "/v1/cluster").json
                 #expect(cluster["zones"].array.map { $0["name"] } == ["east"])
@@ -46,10 +37,79 @@ extension RealNodes.ReleaseTests {
         }
     }
 
-    /// Reads lists until nothing waits. Returns the counts.
-    private func finishCrawl(at api: API) async throws -> JSON {
+    /// The crawl from `c0` was stopped, and the one from the later seed `c143` is under way.
+    @Test(
+        "I25: its stopped crawl stays stopped, and then goes on exactly, without reading a list twice",
+        arguments: withStoppedCrawl, ["stopped.tar.gz", "stopped.backup.gz"])
+    func I25_stoppedCrawl(release: String, file: String) async throws {
+        let row = try #require(try Self.table("stopped.tsv", of: release).first { $0[0] == file })
+        let recorded = row[1].components(separatedBy: " ")
+        let ofLaterSeed = Set(depths(from: ["c143"], upTo: Self.deepest).keys)
+        let all = Set(depths(from: ["c0", "c143"], upTo: Self.deepest).keys)
+
+        try await unpack(file, of: release)
+        try await serve { api in
+            let stopped = try await finishCrawl(at: api)
+            #expect(stopped.read.sorted() == ofLaterSeed.subtracting(recorded).sorted())
+            #expect(stopped.counts["discovery"]["stopped"].int ?? 0 > 0)
+
+            #expect(try await api.operate(.POST, "/v1/services/followings/discover").status == 204)
+            let continued = try await finishCrawl(at: api)
+            #expect((recorded + stopped.read + continued.read).sorted() == all.sorted())
+            #expect(continued.counts["done"].int == all.count)
+            #expect(continued.counts["discovery"]["stopped"] == 0)
+            #expect(continued.counts["discovery"]["running"] == false)
+
+            try await expectFollows(of: all, at: api)
+            let truth = depths(from: ["c0", "c143"], upTo: Self.deepest + 1).map { name, depth in
+                "\(name),,\(depth),\(all.contains(name) ? "read" : "notRead")"
+            }
+            #expect(try await export("accounts", of: "followings", at: api) == truth.sorted())
+        }
+    }
+
+    /// The service `halted` in the main recording was stopped after its seed's list.
+    func expectStoppedService(of release: String, at api: API) async throws {
+        guard Self.withStoppedCrawl.contains(release) else { return }
+        let discovery = try await api.operate(.GET, "/v1/counts?service=halted").json["discovery"]
+        #expect([discovery["running"], discovery["stopped"]] == [false, 6])
+        let truth = ["c0,,0,read"] + follows(of: "c0").map { "\($0),,1,notRead" }
+        #expect(try await export("accounts", of: "halted", at: api) == truth.sorted())
+    }
+
+    /// The rule of `Tests/Fixtures/Releases/recorded_crawls.py`.
+    private func follows(of name: String) -> [String] {
+        let number = Int(name.dropFirst()) ?? 0
+        return (1...6).map { "c\((7 * number + $0 * $0) % 997)" }
+    }
+
+    private func depths(from seeds: [String], upTo deepest: Int) -> [String: Int] {
+        var depths = Dictionary(uniqueKeysWithValues: seeds.map { ($0, 0) })
+        for depth in 1...deepest {
+            depths.merge(depths.keys.flatMap(follows).map { ($0, depth) }, uniquingKeysWith: min)
+        }
+        return depths
+    }
+
+    private func expectFollows(of owners: some Sequence<String>, at api: API) async throws {
+        // A node drops an account from its own list.
+        let truth = owners.flatMap { name in follows(of: name).filter { $0 != name }.map { "\(name),\($0)" } }
+        let edges = try await export("follows", of: "followings", at: api).map {
+            $0.split(separator: ",").prefix(2).joined(separator: ",")
+        }
+        #expect(edges.sorted() == truth.sorted())
+    }
+
+    /// The sorted rows of a table, without its head.
+    private func export(_ subject: String, of service: String, at api: API) async throws -> [String] {
+        let table = try await api.operate(.GET, "/v1/export?service=\(service)&what=\(subject)&format=csv").text
+        return table.split(whereSeparator: \.isNewline).dropFirst().map(String.init).sorted()
+    }
+
+    /// Reads lists until nothing waits. Returns their owners, and the counts.
+    private func finishCrawl(at api: API) async throws -> (read: [String], counts: JSON) {
         let volunteer = Self.client(1, at: api)
-        var counts = JSON.null
+        var (read, counts) = ([String](), JSON.null)
         try await eventually("the crawl has ended") {
             while let lease = try await volunteer.lease(service: "followings").json["leases"].array.first {
                 let rows: [JSON] = lease.names.map { name in
@@ -59,11 +119,12 @@ extension RealNodes.ReleaseTests {
                     ]
                 }
                 _ = try await volunteer.report(lease.id, rows)
+                read += lease.names
             }
             counts = try await api.operate(.GET, "/v1/counts?service=followings").json
             let waiting = [counts["pending"], counts["bucketed"], counts["leased"], counts["discovery"]["underWay"]]
             return waiting.allSatisfy { $0 == 0 }
         }
-        return counts
+        return (read, counts)
     }
 }

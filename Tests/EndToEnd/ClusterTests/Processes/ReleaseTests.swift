@@ -18,7 +18,7 @@ extension RealNodes {
         static let recordings = URL(filePath: #filePath).deletingLastPathComponent()
             .appending(path: "../../../Fixtures/Releases").standardized.path
         /// Oldest first.
-        static let releases = beforeContacts + ["3a332fa", "f487807", "38b482a", "8072633", "25915c2"]
+        static let releases = beforeContacts + ["3a332fa", "f487807", "38b482a", "8072633", "25915c2", "a1fddce"]
         /// Those in which a dataset knew nothing of marks, of several groups, and of the ticks in other datasets.
         private static let beforeContacts = ["b5d8cf4", "1b3b64f", "84331f4", "2122aee", "655db8a"]
         private static let withContacts = releases.filter { !beforeContacts.contains($0) }
@@ -83,10 +83,11 @@ extension RealNodes {
                     let rows = try await api.operate(.GET, "/v1/datasets/replaced/rows").json["items"].array
                     #expect(rows.map { $0["flags"].string?.contains("contactedElsewhere") } == [true, true, false])
                 }
-                if ["8072633", "25915c2"].contains(release) {
+                if Self.releases.drop(while: { $0 != "8072633" }).contains(release) {
                     let service = try await api.operate(.GET, "/v1/services/own").json
                     #expect(service["ownChecker"] == true)
                 }
+                try await expectStoppedService(of: release, at: api)
                 #expect(try await api.operate(.GET, "/v1/counts").json["possiblyRenamed"].int == 1)
                 #expect(try await api.operate(.GET, "/v1/settings").json["unreportedUsersPerSource"].int == 2000)
                 try await expectDataset(api, hasBluesky: release != "b5d8cf4")
@@ -445,7 +446,7 @@ extension RealNodes {
             }
         }
 
-        private static func table(_ file: String, of release: String) throws -> [[String]] {
+        static func table(_ file: String, of release: String) throws -> [[String]] {
             let rows = Files.lines("\(recordings)/\(release)/\(file)").map { $0.components(separatedBy: "\t") }
             try #require(!rows.isEmpty)
             return rows
