@@ -48,6 +48,8 @@ export class Client {
   #fruitless = 0;
   #isNodeOlder = false;
   #isAsking = false;
+  // The node may have granted a lease whose answer was not awaited.
+  #wasStoppedWhileAsking = false;
   #isFinishing = false;
   #isSearchOverdue = false;
   /** @type {{ error: unknown } | undefined} */
@@ -73,9 +75,9 @@ export class Client {
     this.#requests = new BlueskyRequests(host, blueskyBase, bluesky => this.#noteTrouble({ bluesky }));
     this.bluesky = new Bluesky(this.#requests, this.signal);
     this.#workload = new Workload(host, () => this.#alarm.abort("room"));
-    const shop = { host, signal: this.signal, calls: this.#calls, requests: this.#requests, workload: this.#workload };
+    const context = { host, signal: this.signal, calls: this.#calls, requests: this.#requests, workload: this.#workload };
     this.#leases = new Leases(
-      { ...shop, onResults: page.onResults },
+      { ...context, onResults: page.onResults },
       {
         onEnded: (lease, ending) => this.#noteEnded(lease, ending),
         onChange: () => this.#noteChange(),
@@ -104,6 +106,7 @@ export class Client {
 
   /** Ends the run at once. The next run finds the leases again, unless they have expired by then. @returns {void} */
   stop() {
+    this.#wasStoppedWhileAsking ||= this.#isAsking;
     this.#abort.abort();
   }
 
@@ -113,10 +116,10 @@ export class Client {
    * @returns {void}
    */
   giveBack() {
-    // Unregistering also ends the leases whose ids are not known yet.
-    const mayHoldOthers = this.#isAsking || this.#leases.isSearching;
-    const paths = mayHoldOthers ? [`clients/${this.#identity.id}`] : this.#leases.ids.map(id => `leases/${id}`);
     this.stop();
+    // Unregistering also ends the leases whose ids are not known yet.
+    const mayHoldOthers = this.#wasStoppedWhileAsking || this.#leases.isSearching;
+    const paths = mayHoldOthers ? [`clients/${this.#identity.id}`] : this.#leases.ids.map(id => `leases/${id}`);
     for (const path of paths) this.#cluster.sendLast(`/v1/${path}`, { method: "DELETE", headers: this.headers });
   }
 
@@ -215,8 +218,7 @@ export class Client {
       else if (isRefusal(error, "invalid-fields") && !this.#isNodeOlder) this.#isNodeOlder = true;
       else throw error;
     } finally {
-      // After a stop, `giveBack` must still know that a lease may have been granted.
-      this.#isAsking = this.signal.aborted;
+      this.#isAsking = false;
     }
     this.#noteChange();
   }

@@ -11,7 +11,7 @@ import { childOf } from "./waiting.js";
  * @typedef {import("./lists.js").Row & { verdict?: string }} Result
  * @typedef {import("./lists.js").Lease & { id: string, service: string, schema?: string, users: User[], grantedAt: string,
  *   deadline: string, ownChecker?: boolean, takesFlags?: boolean }} Lease
- * @typedef {object} Workshop What the leases of a client share.
+ * @typedef {object} LeaseContext What the leases of a client share.
  * @property {import("./host.js").Host} host
  * @property {AbortSignal} signal
  * @property {import("./calls.js").Calls} calls
@@ -26,7 +26,7 @@ export const leaseSeconds = 60;
 const renewalsPerLease = 4;
 
 export class LeaseWork {
-  #shop;
+  #context;
   #abort;
   #bluesky;
   #isOpen = true;
@@ -43,13 +43,13 @@ export class LeaseWork {
   /** The lists that wait for their second reading. */
   restingLists = 0;
 
-  /** @param {Lease} lease @param {Workshop} shop */
-  constructor(lease, shop) {
+  /** @param {Lease} lease @param {LeaseContext} context */
+  constructor(lease, context) {
     this.lease = lease;
-    this.#shop = shop;
-    this.#abort = childOf(shop.signal);
+    this.#context = context;
+    this.#abort = childOf(context.signal);
     this.#hurry = childOf(this.#abort.signal);
-    this.#bluesky = new Bluesky(shop.requests, this.#abort.signal);
+    this.#bluesky = new Bluesky(context.requests, this.#abort.signal);
   }
 
   /** @param {boolean} isNew False for a lease that was found again, which may be near its end. @returns {Promise<Ending>} */
@@ -87,7 +87,7 @@ export class LeaseWork {
    * @returns {Promise<any>}
    */
   #call(method, action, json, repetition) {
-    return this.#shop.calls.call(method, `leases/${this.lease.id}${action}`, json, {
+    return this.#context.calls.call(method, `leases/${this.lease.id}${action}`, json, {
       signal: this.#abort.signal,
       isUrgent: true,
       ...repetition,
@@ -104,12 +104,12 @@ export class LeaseWork {
 
   /** @param {User[]} users @returns {Promise<void>} */
   #check(users) {
-    return this.#shop.workload.during(1, async () => this.#report(await this.#bluesky.check(users)));
+    return this.#context.workload.during(1, async () => this.#report(await this.#bluesky.check(users)));
   }
 
   /** Reads the lists of some users side by side, the longest first. @param {User[]} users @returns {Promise<void>} */
   async #readLists(users) {
-    const { workload } = this.#shop;
+    const { workload } = this.#context;
     /** @type {Parameters<typeof readList>[1][]} */
     const found = await workload.during(users.length, () => this.#bluesky.find(users));
     const size = (/** @type {(typeof found)[0]} */ { profile }) => Math.min(sizeOf(profile, this.lease) ?? 0, this.lease.maxConnections);
@@ -123,7 +123,7 @@ export class LeaseWork {
   /** Waits before a second reading. Returns whether it has waited the whole time. @param {number} seconds @returns {Promise<boolean>} */
   async #rest(seconds) {
     this.restingLists++;
-    await this.#shop.workload.during(-1, () => this.#shop.host.sleep(seconds, this.#hurry.signal)).catch(() => {});
+    await this.#context.workload.during(-1, () => this.#context.host.sleep(seconds, this.#hurry.signal)).catch(() => {});
     this.restingLists--;
     this.#abort.signal.throwIfAborted();
     return !this.#hurry.signal.aborted;
@@ -136,7 +136,7 @@ export class LeaseWork {
     if (!this.lease.takesFlags) for (const result of results) result.flags = undefined;
     if (!this.lease.takesIDs) for (const result of results) result.currentName = result.listSize = undefined;
 
-    const { workload, signal } = this.#shop;
+    const { workload, signal } = this.#context;
     const inTurn = (/** @type {() => Promise<unknown>} */ repeat) => {
       this.#repeated = this.#repeated.then(repeat);
       return workload.unlessOverdue(this.#repeated, signal);
@@ -148,14 +148,14 @@ export class LeaseWork {
     if (receipt.state !== "open") this.#isOpen = false;
     if (results[0].complete === false) return;
     this.#accepted += receipt.accepted + receipt.replayed;
-    this.#shop.onResults(results, receipt.accepted + receipt.replayed);
+    this.#context.onResults(results, receipt.accepted + receipt.replayed);
   }
 
   /** Rejects if the lease is gone before its last report. @param {boolean} isNew @returns {Promise<never>} */
   async #keepRenewing(isNew) {
     // Only the node's times are compared: the clock of this machine may be wrong.
     const seconds = Math.min((Date.parse(this.lease.deadline) - Date.parse(this.lease.grantedAt)) / 1000, leaseSeconds);
-    const pause = () => this.#shop.host.sleep(Math.max(seconds / renewalsPerLease, 1), this.#abort.signal);
+    const pause = () => this.#context.host.sleep(Math.max(seconds / renewalsPerLease, 1), this.#abort.signal);
     if (isNew) await pause();
     for (;;) {
       // A conflict says that the deadline cannot move now.

@@ -12,7 +12,7 @@ import { LeaseWork } from "./lease.js";
  */
 
 export class Leases {
-  #shop;
+  #context;
   #listener;
   /** The oldest first. @type {Map<string, LeaseWork>} */
   #held = new Map();
@@ -20,9 +20,9 @@ export class Leases {
   #endedInSearch;
   #isSearchWanted = false;
 
-  /** @param {import("./lease.js").Workshop} shop @param {Listener} listener */
-  constructor(shop, listener) {
-    this.#shop = shop;
+  /** @param {import("./lease.js").LeaseContext} context @param {Listener} listener */
+  constructor(context, listener) {
+    this.#context = context;
     this.#listener = listener;
   }
 
@@ -44,7 +44,7 @@ export class Leases {
   /** Begins to work on a lease. @param {Lease} lease @param {boolean} isNew @returns {void} */
   take(lease, isNew) {
     if (this.#held.has(lease.id)) return;
-    const work = new LeaseWork(lease, this.#shop);
+    const work = new LeaseWork(lease, this.#context);
     this.#held.set(lease.id, work);
     work.run(isNew).then(ending => {
       this.#held.delete(lease.id);
@@ -88,7 +88,7 @@ export class Leases {
     while (this.#isSearchWanted) {
       const ended = new Set();
       [this.#isSearchWanted, this.#endedInSearch] = [false, ended];
-      const { items } = await this.#shop.calls.call("GET", "leases", undefined, { isUrgent: true }).catch(error => {
+      const { items } = await this.#context.calls.call("GET", "leases", undefined, { isUrgent: true }).catch(error => {
         if (isRefusal(error, "unauthenticated")) return { items: [] };
         throw error;
       });

@@ -69,6 +69,8 @@ export class Tab {
   #figures;
   #isWatching = false;
   #livelyUntil = 0;
+  #figuresReadAt = -Infinity;
+  #isCampaignOver = false;
 
   /** @param {import("./host.js").Host} host @param {string} blueskyBase @param {View} view */
   constructor(host, blueskyBase, view) {
@@ -169,7 +171,7 @@ export class Tab {
     this.#save({ isRunning: true });
     this.#watchFigures();
     client.run().then(
-      () => client === this.#client && this.#end(this.#isWatching ? statuses.stopped : statuses.over),
+      () => client === this.#client && this.#end(this.#isCampaignOver ? statuses.over : statuses.stopped),
       error => client === this.#client && this.#fail(error),
     );
   }
@@ -202,23 +204,32 @@ export class Tab {
   async #watchFigures() {
     this.#livelyUntil = this.#host.uptime() + livelySeconds;
     if (this.#isWatching) return;
-    this.#isWatching = true;
-    for (let readAt = -Infinity; ; await this.#host.sleep(livelyFiguresSeconds)) {
-      const now = this.#host.uptime();
-      const isLively = this.#view.isVisible() && now < this.#livelyUntil;
-      const isWanted = this.#view.isVisible() || this.#phase === "running";
-      if (!isWanted || (!isLively && now < readAt + quietFiguresSeconds)) continue;
-
-      readAt = now;
-      const reading = await readFigures(this.#host, this.#cluster);
-      this.#figures = reading.figures ?? this.#figures;
-      this.#view.showFigures(reading);
-      this.#show();
-      if (reading.isClosed && (this.#isIdle || this.#phase === "stopped")) break;
+    [this.#isWatching, this.#isCampaignOver, this.#figuresReadAt] = [true, false, -Infinity];
+    while (!this.#isCampaignOver) {
+      if (this.#areFiguresDue) await this.#updateFigures();
+      if (!this.#isCampaignOver) await this.#host.sleep(livelyFiguresSeconds);
     }
     this.#isWatching = false;
     if (this.#phase === "stopped") this.#end(statuses.over);
     else if (this.#phase === "running") this.stop();
+  }
+
+  /** @returns {boolean} */
+  get #areFiguresDue() {
+    const now = this.#host.uptime();
+    const isLively = this.#view.isVisible() && now < this.#livelyUntil;
+    const isWanted = this.#view.isVisible() || this.#phase === "running";
+    return isLively || (isWanted && now >= this.#figuresReadAt + quietFiguresSeconds);
+  }
+
+  /** @returns {Promise<void>} */
+  async #updateFigures() {
+    this.#figuresReadAt = this.#host.uptime();
+    const reading = await readFigures(this.#host, this.#cluster);
+    this.#figures = reading.figures ?? this.#figures;
+    this.#view.showFigures(reading);
+    this.#show();
+    this.#isCampaignOver = reading.isClosed && (this.#isIdle || this.#phase === "stopped");
   }
 
   /** @param {object} changes @returns {void} */
