@@ -13,13 +13,20 @@ export function watchLeaving(onLeave) {
   addEventListener("pagehide", ({ persisted }) => onLeave(!persisted && isClosing()));
 }
 
-/** The browser names the next page only if it has the same origin, and none if the tab is closed. @returns {() => boolean} */
+/**
+ * `pageswap` comes before every next page, and not before closing. Its `activation` is of no use: that may be null for a reload
+ * too, and she may come back from another site.
+ * @returns {() => boolean}
+ */
 function watchNextPage() {
-  let isReloading = false;
-  addEventListener("pageswap", event => {
-    isReloading = /** @type {any} */ (event).activation?.entry?.url === location.href;
+  let hasNextPage = false;
+  addEventListener("pageswap", () => {
+    hasNextPage = true;
   });
-  return () => !isReloading;
+  addEventListener("pageshow", () => {
+    hasNextPage = false;
+  });
+  return () => !hasNextPage;
 }
 
 /** A page that is reloaded stays in front to its end. One that is closed is hidden first, or loses the focus. @returns {() => boolean} */
