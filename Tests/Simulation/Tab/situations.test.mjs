@@ -146,6 +146,18 @@ test("behind a content blocker, it names the causes at once and takes no lease",
   await world.finishWithin(25);
 });
 
+test("a tab without work notices a content blocker within minutes, and then takes no lease", async () => {
+  const { world, page } = await idleTab();
+  world.fault = ({ to }) => (to === "bluesky" ? { status: 0 } : undefined);
+  await world.clock.run(180);
+  world.add(verdicts, 100, 100);
+  await world.clock.run(60);
+  assert.equal(world.node.leases.size, 0);
+  assert.match(page.status.text, /content blocker/);
+  world.fault = () => undefined;
+  await world.finishWithin(20);
+});
+
 test("if Bluesky fails for long, the leases expire and no further one is taken", async () => {
   const { world } = await busyTab();
   world.fault = ({ to }) => (to === "bluesky" ? { status: 0 } : undefined);

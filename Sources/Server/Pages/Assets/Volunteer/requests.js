@@ -13,6 +13,8 @@ import { Pace } from "./pace.js";
 const [maximumFailures, longestPauseSeconds] = [12, 15];
 // The pause after a 429 that names none. It doubles with each further one.
 const [firstRefusalSeconds, longestRefusalSeconds] = [10, 300];
+// A content blocker may be turned on while a tab has no work. So long does an answer count, and so often does such a tab ask.
+const answerCountsSeconds = 180;
 
 /** Shows whether Bluesky works. The account need not exist. @type {Question} */
 const witness = { method: "actor.getProfiles", query: { actors: "bsky.app" }, isValid: body => Array.isArray(body.profiles) };
@@ -29,7 +31,8 @@ export class BlueskyRequests {
   #base;
   #onTrouble;
   #pace;
-  #wasLastAnswered = false;
+  /** Until when the last request shows that Bluesky can be reached. */
+  #reachableUntil = -Infinity;
 
   /** @param {Host} host @param {string} base @param {(notice?: string) => void} onTrouble Gets nothing when Bluesky has answered. */
   constructor(host, base, onTrouble) {
@@ -39,9 +42,9 @@ export class BlueskyRequests {
     this.#pace = new Pace(host, end => onTrouble(pauseNotice(end)));
   }
 
-  /** Whether Bluesky has answered the last request, and takes more. @returns {boolean} */
+  /** Whether Bluesky has answered the last request, not long ago, and takes more. @returns {boolean} */
   get isReachable() {
-    return this.#wasLastAnswered && !this.#pace.isPaused;
+    return this.#host.uptime() < this.#reachableUntil && !this.#pace.isPaused;
   }
 
   /** Asks for as long as it takes. @param {AbortSignal} signal @returns {Promise<void>} */
@@ -93,8 +96,9 @@ export class BlueskyRequests {
     const { status, headers, body } = await fetchJSON(this.#host, url, { signal });
     if (headers.get("ratelimit-remaining") === "0") this.#pace.pause(this.#requestedPause(headers));
 
-    this.#wasLastAnswered = Boolean(body && (status === 400 ? body.error : status === 200 && isValid(body)));
-    if (this.#wasLastAnswered) {
+    const isAnswered = Boolean(body && (status === 400 ? body.error : status === 200 && isValid(body)));
+    this.#reachableUntil = isAnswered ? this.#host.uptime() + answerCountsSeconds : -Infinity;
+    if (isAnswered) {
       this.#onTrouble();
       return { status, body };
     }
