@@ -258,6 +258,38 @@ for (const isVisible of [true, false]) {
   });
 }
 
+const throttle = problem(429, "rate-limited", { detail: "This client is throttled.", retryAfterSeconds: 900 });
+for (const [cause, fault] of [
+  ["a content blocker", ({ to }) => (to === "bluesky" ? { status: 0 } : undefined)],
+  ["a throttle", ({ method }) => (method === "POST" ? throttle : undefined)],
+]) {
+  test(`a tab that ${cause} holds up learns that the campaign is over`, async () => {
+    const world = new World();
+    world.fault = fault;
+    const page = await world.volunteer();
+    await world.clock.run(100);
+    assert.equal(page.status.state, "waiting");
+    world.node.isPublic = false;
+    await world.clock.run(35);
+    assert.match(page.status.text, /campaign is over/);
+    const sent = world.requests.length;
+    await world.clock.run(600);
+    assert.equal(world.requests.length, sent);
+  });
+}
+
+test("a short failure of Bluesky does not end a tab in a closed campaign that has work", async () => {
+  const world = new World();
+  world.add(verdicts, 2000, 100);
+  world.fault = ({ to, at }) => (to === "bluesky" && at > 0 && at < 6 ? { status: 502 } : undefined);
+  const page = world.browser.open();
+  await world.clock.run(4);
+  page.start();
+  await world.clock.run(0.5);
+  world.node.isPublic = false;
+  await world.finishWithin(30);
+});
+
 test("the long delays of other services do not keep it from the one that has a short delay", async () => {
   const { world } = await idleTab(50);
   world.node.emptyAnswers[verdicts] = { retryAfterSeconds: 1 };

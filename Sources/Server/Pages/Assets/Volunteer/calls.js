@@ -36,6 +36,8 @@ export class Calls {
   #cluster;
   #caller;
   #onTrouble;
+  /** Whether the last call was turned away because the client is throttled. */
+  isThrottled = false;
 
   /**
    * @param {Host} host
@@ -81,11 +83,12 @@ export class Calls {
     const { status, body, hasLostAnswer } = answer;
     const attempt = { isAnswered: isSuccess(answer), body, hasLostAnswer, retryAfterSeconds: Number(body?.retryAfterSeconds) || 0 };
     const isPassing = slugOf(answer) === undefined || status >= 500 || status === 408 || status === 429;
+    this.isThrottled = status === 429 && Boolean(body?.detail?.includes("throttled"));
 
     if (attempt.isAnswered || !isPassing) {
       this.#onTrouble();
       if (!attempt.isAnswered) throw new Refusal(answer);
-    } else if (status === 429 && body?.detail?.includes("throttled")) {
+    } else if (this.isThrottled) {
       this.#onTrouble(throttleNotice(this.#host.now() + 1000 * attempt.retryAfterSeconds));
       attempt.retryAfterSeconds = Math.min(attempt.retryAfterSeconds, throttledPauseSeconds);
     } else {

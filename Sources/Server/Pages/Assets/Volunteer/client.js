@@ -86,6 +86,11 @@ export class Client {
     );
   }
 
+  /** Whether it has no lease, and Bluesky or a throttle keeps it from learning if there is work. @returns {boolean} */
+  get isHeldUp() {
+    return this.#leases.ids.length === 0 && (this.#trouble.bluesky !== undefined || this.#calls.isThrottled);
+  }
+
   /** Works until it is stopped, or has finished. Rejects if it cannot go on. @returns {Promise<void>} */
   async run() {
     this.#work().catch(error => this.#fail(error));

@@ -70,6 +70,7 @@ export class Tab {
   #isWatching = false;
   #livelyUntil = 0;
   #figuresReadAt = -Infinity;
+  #wasHeldUpAtLastReading = false;
   #isCampaignOver = false;
 
   /** @param {import("./host.js").Host} host @param {string} blueskyBase @param {View} view */
@@ -229,7 +230,12 @@ export class Tab {
     this.#figures = reading.figures ?? this.#figures;
     this.#view.showFigures(reading);
     this.#show();
-    this.#isCampaignOver = reading.isClosed && (this.#isIdle || this.#phase === "stopped");
+
+    // A closed campaign may still have work, so a failure of a moment must not end the tab.
+    const isHeldUp = this.#client?.isHeldUp ?? false;
+    const staysHeldUp = isHeldUp && this.#wasHeldUpAtLastReading;
+    this.#wasHeldUpAtLastReading = isHeldUp;
+    this.#isCampaignOver = reading.isClosed && (this.#isIdle || staysHeldUp || this.#phase === "stopped");
   }
 
   /** @param {object} changes @returns {void} */
