@@ -77,7 +77,7 @@ for (const isStopped of [false, true]) {
 
     const again = await world.volunteer();
     await world.clock.run(20);
-    assert.match(again.status.text, /cool-down keeps it from them until .*\d:\d\d.*vouch/);
+    assert.match(again.status.text, /cool-down \(coolDownSeconds\) keeps it from them until .*\d:\d\d.*vouch/);
   });
 }
 
@@ -290,6 +290,27 @@ test("a short failure of Bluesky does not end a tab in a closed campaign that ha
   await world.finishWithin(30);
 });
 
+test("a tab at the limit of its capability does not take a closed campaign for finished", async () => {
+  const { world } = await idleTab();
+  world.node.emptyAnswers[verdicts] = { reason: "capability", retryAfterSeconds: 20, isClosed: true };
+  world.add(verdicts, 25, 25);
+  await world.clock.run(10);
+  world.node.isPublic = false;
+  await world.clock.run(100);
+  world.node.emptyAnswers[verdicts] = {};
+  await world.finishWithin(25);
+});
+
+for (const isPhone of [false, true]) {
+  test(`when nothing is left, ${isPhone ? "a phone asks her to come back" : "a computer says that it goes on"}`, async () => {
+    const world = new World();
+    world.browser.isPhone = isPhone;
+    const page = await world.volunteer();
+    await world.clock.run(10);
+    assert.match(page.status.text, isPhone ? /^No Bluesky accounts are left.*Come back/ : /^No Bluesky accounts are left.*goes on/);
+  });
+}
+
 test("the long delays of other services do not keep it from the one that has a short delay", async () => {
   const { world } = await idleTab(50);
   world.node.emptyAnswers[verdicts] = { retryAfterSeconds: 1 };
@@ -303,14 +324,18 @@ test("the long delays of other services do not keep it from the one that has a s
   assert.ok(Math.min(...gaps(forLists)) >= 50);
 });
 
-for (const reason of ["noWork", "capability", "network"]) {
+for (const [reason, text] of [
+  ["noWork", /^No accounts are free/],
+  ["capability", /usersPerWindow/],
+  ["network", /^Your network/],
+]) {
   test(`it obeys the delay of a service whose work it cannot get: ${reason}`, async () => {
     const { world, page } = await idleTab();
     world.node.emptyAnswers[verdicts] = { reason, retryAfterSeconds: 20, isClosed: true };
     world.add(verdicts, 25, 25);
     await world.clock.run(100);
     assert.ok(Math.min(...gaps(world.leaseRequests.filter(({ at, json }) => at > 5 && json.service === verdicts))) >= 20);
-    assert.match(page.status.text, reason === "network" ? /^Your network/ : /^No accounts are free/);
+    assert.match(page.status.text, text);
   });
 }
 

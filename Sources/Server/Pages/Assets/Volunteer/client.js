@@ -4,7 +4,7 @@ import { Bluesky } from "./bluesky.js";
 import { Calls, isRefusal } from "./calls.js";
 import { leaseSeconds } from "./lease.js";
 import { Leases } from "./leases.js";
-import { coolDownNotice, networkNotice } from "./notices.js";
+import { capabilityNotice, coolDownNotice, networkNotice } from "./notices.js";
 import { BlueskyRequests } from "./requests.js";
 import { Schedule } from "./schedule.js";
 import { childOf, untilAborted } from "./waiting.js";
@@ -308,6 +308,7 @@ export class Client {
 /** Why the client gets no lease, although there is work. @param {import("./schedule.js").Grant[]} answers @returns {string | undefined} */
 function limitNotice(answers) {
   if (answers.some(({ reason }) => reason === "network")) return networkNotice;
+  if (answers.some(({ reason }) => reason === "capability")) return capabilityNotice;
   const coolDownEnds = answers.flatMap(({ coolDownUntil }) => (coolDownUntil ? Date.parse(coolDownUntil) : []));
   return coolDownEnds.length > 0 ? coolDownNotice(Math.min(...coolDownEnds)) : undefined;
 }

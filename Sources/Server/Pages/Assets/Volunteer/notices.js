@@ -23,9 +23,12 @@ export const networkNotice =
   "Your network holds as many unreported accounts as it may. This tab gets work when others there report theirs. " +
   "Leave it open. If this lasts for minutes, ask the organisers to raise unreportedUsersPerSource.";
 
+export const capabilityNotice =
+  "This tab has taken as many accounts as it may in a few minutes (its usersPerWindow). Leave it open: it goes on by itself.";
+
 /** @param {number} end @returns {string} */
 export const coolDownNotice = end =>
-  `This tab has given the remaining accounts back, and a cool-down keeps it from them until ${clockTime(end)}. ` +
+  `This tab has given the remaining accounts back, and a cool-down (coolDownSeconds) keeps it from them until ${clockTime(end)}. ` +
   "Leave it open, or ask the organisers to vouch for you.";
 
 /** @param {string} base Bluesky's address. @returns {string} */

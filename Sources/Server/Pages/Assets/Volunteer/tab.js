@@ -33,6 +33,11 @@ const statuses = {
   workingOnPhone: { state: "working", text: "Checking accounts. Keep this page in front: a phone pauses it in the background." },
   noneFree: { state: "waiting", text: "No accounts are free for this tab right now. It keeps asking." },
   noneLeft: { state: "done", text: "No Bluesky accounts are left to check. Thank you! This tab goes on if more are added." },
+  // The page lets the screen lock now, which pauses the tab.
+  noneLeftOnPhone: {
+    state: "done",
+    text: "No Bluesky accounts are left to check. Thank you! Your screen may lock now. Come back to this page to help with new ones.",
+  },
   finishing: { state: "waiting", text: "Finishing the accounts that this tab has taken. Press “Stop now” if you do not want to wait." },
   stopped: { state: "stopped", text: "Stopped. Thank you for your help." },
   over: { state: "done", text: "This campaign is over. Thank you for your help! You can close this tab." },
@@ -247,7 +252,8 @@ export class Tab {
 
   /** @returns {void} */
   #show() {
-    const idle = this.#figures?.remainingForBrowsers === 0 ? statuses.noneLeft : statuses.noneFree;
+    const noneLeft = this.#view.isPhone ? statuses.noneLeftOnPhone : statuses.noneLeft;
+    const idle = this.#figures?.remainingForBrowsers === 0 ? noneLeft : statuses.noneFree;
     const running = this.#isIdle ? idle : this.#status;
     this.#view.show(this.#phase, this.#phase === "finishing" ? statuses.finishing : running, this.#saved.checked ?? 0);
   }
