@@ -409,6 +409,21 @@ for (const [how, events, expected] of [
   });
 }
 
+test("it reads the figures as often as the tabs of the crowd's benchmark do", async () => {
+  const imitation = readFileSync(new URL("../../Tools/Crowd/tabs.py", import.meta.url), "utf8");
+  const [often, rarely, lively] = /^LIVELY_FIGURES_SECONDS.* = (.*)$/m.exec(imitation)[1].split(",").map(Number);
+  const { world } = await idleTab();
+  await world.clock.run(295);
+  world.add(verdicts, 1, 1);
+  await world.clock.run(300);
+  const readings = world.requests.filter(({ path }) => path === "/volunteer/figures");
+  const pauses = (from, until) => new Set(gaps(readings.filter(({ at }) => at >= from && at < until)).map(Math.floor));
+  for (const start of [0, 300]) {
+    assert.deepEqual(pauses(start, start + lively), new Set([often]));
+    assert.deepEqual(pauses(start + lively, start + 300), new Set([rarely]));
+  }
+});
+
 test("figures that are rounded or old say so, with their age", async () => {
   const { caveat } = await script("figures");
   assert.match(caveat({ figures: { rounded: true }, ageSeconds: 250 }), /rounded, and 4 minutes old/);

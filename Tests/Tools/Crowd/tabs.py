@@ -1,7 +1,8 @@
 """Thousands of volunteers in one process. Each makes the calls of a browser's tab, and answers at its pace without a look-up.
 
-The rhythm is that of schedule.js, calls.js and tab.js, but a tab here has one connection and works on one lease at a time. With the
-real scripts, each would have several connections, and their look-ups would take the processors from the nodes.
+The rhythm is that of schedule.js, client.js, calls.js and tab.js for a page in front, but a tab here has one connection and works on
+one lease at a time. With the real scripts, each would have several connections, and their look-ups would take the processors
+from the nodes.
 """
 
 import asyncio
@@ -18,7 +19,9 @@ from typing import Any
 SERVICES = ["dmcheck-bluesky", "followers-bluesky", "followings-bluesky"]
 CAPABILITY = {"usersPerWindow": 37_500, "windowSeconds": 300, "maxBuckets": 4, "byID": True}
 USERS_PER_REPORT, USERS_PER_SECOND = 25, 125
-IDLE_GAP_SECONDS, SERVICES_SECONDS, FIGURES_SECONDS = 2, 600, 30
+IDLE_GAP_SECONDS, SERVICES_SECONDS = 2, 600
+# The figures are read more often for a minute after the start, and after each result.
+LIVELY_FIGURES_SECONDS, QUIET_FIGURES_SECONDS, LIVELY_SECONDS = 5, 30, 60
 LONGEST_BACKOFF_SECONDS, URGENT_BACKOFF_SECONDS, URGENT_FAILURES = 30, 4, 20
 LIMITS = ("cap", "network", "capability")
 CALL_SECONDS, LEASE_SECONDS = 30, 60
@@ -95,19 +98,22 @@ class Tab:
         self.schedule = Schedule()
         # Requests for a lease that have failed in a row.
         self.failures = 0
+        self.lively_until = 0.0
 
     async def run(self) -> None:
+        self.lively_until = time.monotonic() + LIVELY_SECONDS
         registration = {"screenName": f"tab{self.id[-8:]}", "secret": self.secret, "capability": CAPABILITY, "invite": self.crowd.invite}
         await self.call("PUT", f"clients/{self.id}", registration)
         await self.search()
-        services_at = figures_at = 0.0
+        services_at, figures_read_at = 0.0, -float(QUIET_FIGURES_SECONDS)
         while True:
             now, turn = time.monotonic(), self.schedule.next()
+            figures_at = figures_read_at + (LIVELY_FIGURES_SECONDS if now < self.lively_until else QUIET_FIGURES_SECONDS)
             if now >= services_at:
                 services_at = now + SERVICES_SECONDS
                 await self.call("GET", f"clients/{self.id}/services?limit=1000")
             elif now >= figures_at:
-                figures_at = now + FIGURES_SECONDS
+                figures_read_at = now
                 await self.attempt("GET", "/volunteer/figures")
             elif now < self.schedule.time_of(turn):
                 await asyncio.sleep(min(self.schedule.time_of(turn), figures_at) - now)
@@ -145,6 +151,7 @@ class Tab:
                 renewed_at = time.monotonic()
                 await self.call("POST", f"leases/{lease['id']}/renew")
             receipt = await self.call("POST", f"leases/{lease['id']}/results", {"results": results})
+            self.lively_until = time.monotonic() + LIVELY_SECONDS
             self.crowd.events["accepted"] += receipt.get("accepted", 0)
 
     async def call(self, method: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
