@@ -424,6 +424,18 @@ test("it reads the figures as often as the tabs of the crowd's benchmark do", as
   }
 });
 
+for (const step of ["find", "read"]) {
+  test(`the text of an exception does not reach the console when it fails to ${step} one of several groups`, async context => {
+    const { GroupReader, readPasted } = await script("group");
+    context.mock.method(console, "warn", () => {});
+    context.mock.method(GroupReader.prototype, "find", async link => ({ title: link, address: link, method: link }));
+    context.mock.method(GroupReader.prototype, step, () => Promise.reject(new TypeError("x is undefined")));
+    const links = ["one", "two"].map(key => `https://bsky.app/profile/ann.example/lists/${key}`);
+    const setting = { bluesky: "https://sky.example", signal: new AbortController().signal, say() {} };
+    await assert.rejects(readPasted(links.join("\n"), setting), { message: /lists.one.*: That has not worked/ });
+  });
+}
+
 test("figures that are rounded or old say so, with their age", async () => {
   const { caveat } = await script("figures");
   assert.match(caveat({ figures: { rounded: true }, ageSeconds: 250 }), /rounded, and 4 minutes old/);

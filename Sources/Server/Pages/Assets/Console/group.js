@@ -1,5 +1,6 @@
 // Reads groups from Bluesky, and turns what was pasted into a file. A group is read by this page, never by the node.
 
+import { messageOf } from "./api.js";
 import { Bluesky, hasOptedOut, isDID, nameOf } from "./bluesky.js";
 import { fetchJSON } from "./cluster.js";
 import { number } from "./common.js";
@@ -233,7 +234,7 @@ export function groupReader({ bluesky, shortLinks, signal, say }) {
 async function findGroups(links, reader) {
   const results = await Promise.allSettled(links.map(link => reader.find(link)));
   const faults = results.flatMap((result, place) =>
-    result.status === "rejected" ? `${links.length > 1 ? `${links[place]}: ` : ""}${result.reason.message}` : [],
+    result.status === "rejected" ? `${links.length > 1 ? `${links[place]}: ` : ""}${messageOf(result.reason)}` : [],
   );
   if (faults.length > 0) throw new Error(faults.join("\n"));
   const groups = results.flatMap(result => (result.status === "fulfilled" ? result.value : []));
@@ -285,7 +286,9 @@ async function readGroups(links, setting) {
       [seen, before] = [seen + count - before, count];
       setting.say(`Reading from Bluesky: ${number(seen)}${size > seen ? ` of about ${number(size)}` : ""}…`);
     });
-    const outcome = await reading.catch(error => Promise.reject(isOne ? error : new Error(`“${isolated(group.title)}”: ${error.message}`)));
+    const outcome = await reading.catch(error =>
+      Promise.reject(isOne ? error : new Error(`“${isolated(group.title)}”: ${messageOf(error)}`)),
+    );
     return { group, members, ...outcome };
   };
   const readings = await Promise.all(groups.map(read));
