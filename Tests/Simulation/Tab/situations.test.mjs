@@ -217,19 +217,24 @@ test("a frozen tab holds up no other, and goes on by itself", async () => {
   await world.finishWithin(5);
 });
 
-test("a phone that locks its screen again and again lets less than half of its leases expire, so it is not throttled", async () => {
-  const world = new World();
-  world.add(followings, 200, 100, () => ({ size: 300 }));
-  const page = await world.volunteer();
-  for (let locks = 0; locks < 3; locks++) {
-    await world.clock.run(30);
-    page.isFrozen = true;
-    await world.clock.run(120);
-    page.thaw();
-  }
-  const count = ending => [...world.node.leases.values()].filter(lease => lease.ending === ending).length;
-  assert.ok(count("expired") >= 3 && count("done") > count("expired"), `${count("expired")} expired, ${count("done")} done`);
-});
+for (const [awake, away, times] of [
+  [30, 120, 3],
+  [5, 90, 10],
+]) {
+  test(`a phone that locks its screen every ${awake} s lets less than half of its leases expire, so it is not throttled`, async () => {
+    const world = new World();
+    world.add(followings, 200, 100, () => ({ size: 300 }));
+    const page = await world.volunteer();
+    for (let locks = 0; locks < times; locks++) {
+      await world.clock.run(awake);
+      page.isFrozen = true;
+      await world.clock.run(away);
+      page.thaw();
+    }
+    const count = ending => [...world.node.leases.values()].filter(lease => lease.ending === ending).length;
+    assert.ok(count("expired") >= 3 && count("done") > count("expired"), `${count("expired")} expired, ${count("done")} done`);
+  });
+}
 
 test("a tab without work moves less than 5 MB an hour, and begins new work within two seconds", async () => {
   const { world } = await idleTab();

@@ -265,6 +265,7 @@ export class Client {
   #noteEnded(lease, ending) {
     const now = this.#host.uptime();
     this.#schedule.noteEndedLease(now);
+    this.#workload.noteEndedLease(ending === "lost");
     if (lease.ownChecker) this.#servicesExpireAt = -Infinity;
     if (ending === "abandoned") this.#schedule.noteUnknownLease(lease.service, now);
     // A volunteer that is vouched for is offered again what it has given back.

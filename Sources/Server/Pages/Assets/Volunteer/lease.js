@@ -18,7 +18,8 @@ import { childOf } from "./waiting.js";
  * @property {import("./requests.js").BlueskyRequests} requests
  * @property {import("./workload.js").Workload} workload
  * @property {(results: Result[], accepted: number) => void} onResults
- * @typedef {"ended" | "fruitless" | "abandoned"} Ending A fruitless lease was given back without a result. An abandoned one is left to expire.
+ * @typedef {"ended" | "lost" | "fruitless" | "abandoned"} Ending The node has taken a lost lease away. A fruitless one was given back
+ *   without a result. An abandoned one is left to expire.
  */
 
 // A tab that is killed holds its work for half as long again.
@@ -65,7 +66,7 @@ export class LeaseWork {
       // Giving the lease back would keep this tab from its users for an hour.
       if (error instanceof BlueskyOutage) return "abandoned";
       // A client's leases end with its registration.
-      if (isRefusal(error, "lease-gone", "unauthenticated")) return "ended";
+      if (isRefusal(error, "lease-gone", "unauthenticated")) return this.#isOpen ? "lost" : "ended";
       throw error;
     } finally {
       this.#abort.abort("ended");

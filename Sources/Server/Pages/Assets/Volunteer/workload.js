@@ -7,7 +7,9 @@ import { untilAborted, withTimeLimit } from "./waiting.js";
 // Requests that must be ready at a time to keep the pace, if an answer takes over half a second.
 const neededStreams = 4;
 // Ten seconds of the tab's pace. Stop then ends soon, and a phone that often locks its screen still finishes most of its leases.
-const requestsPerLease = 50;
+const mostRequestsPerLease = 50;
+// After a lost lease. A phone that is awake for seconds at a time must finish more leases than it loses, or it is throttled.
+const fewestRequestsPerLease = 4;
 const usersPerPage = 100;
 // A call without a result for this long holds up no other work. It may need a shard that is lost.
 const overdueSeconds = 10;
@@ -19,6 +21,7 @@ export class Workload {
   #streams = 0;
   // The lists that the client has looked up, and their pages.
   #seen = { lists: 0, pages: 0 };
+  #requestsPerLease = mostRequestsPerLease;
 
   /** @param {Host} host @param {() => void} onRoom Is called when the client may need another lease. */
   constructor(host, onRoom) {
@@ -34,7 +37,12 @@ export class Workload {
   /** The lists to ask for in one lease. Undefined until the client has seen how long they are. @returns {number | undefined} */
   get listsPerLease() {
     const { lists, pages } = this.#seen;
-    return lists > 0 ? Math.ceil((requestsPerLease * lists) / pages) : undefined;
+    return lists > 0 ? Math.ceil((this.#requestsPerLease * lists) / pages) : undefined;
+  }
+
+  /** Leases are small after a loss, and grow again with each that is not lost. @param {boolean} isLost @returns {void} */
+  noteEndedLease(isLost) {
+    this.#requestsPerLease = isLost ? fewestRequestsPerLease : Math.min(this.#requestsPerLease + 1, mostRequestsPerLease);
   }
 
   /** @param {number[]} sizes @returns {void} */
