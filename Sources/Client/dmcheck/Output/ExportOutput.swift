@@ -12,7 +12,9 @@ extension ExportCommand {
                 Terminal.export(piece)
             }
             guard subject == .users || subject == .relations else { return 0 }
-            return try await NamelessUsers.count(in: .users(service: service, prefix: NamelessUsers.prefix), client)
+            // The file is whole, so a failure from here on is no error.
+            let listing: Call<Page<UserRow>> = .users(service: service, prefix: NamelessUsers.prefix)
+            return (try? await NamelessUsers.count(in: listing, client)) ?? 0
         }
         asOf?.explainAsOf(missing: follows?.hasFound == false ? subject.rawValue : nil)
         NamelessUsers.report(leftOut: nameless, part: subject == .relations ? "any lists of " : "", cluster)

@@ -11,6 +11,7 @@ struct RecheckWording {
 
     private let subject: String
     private let isByName: Bool
+    private let hasUnexaminedNames: Bool
     /// The examined names that were never checked for direct messages, and whether any of them is on X.
     private var firstChecks: [String] = []
     private var costsMoney: Bool = false
@@ -21,6 +22,7 @@ struct RecheckWording {
     init(names: [String], ask: String?, service: String?, cluster: ClusterOptions) async throws {
         subject = service.map { "the service \($0)" } ?? ask.map { "--ask \($0)" } ?? "direct messages (--ask dm)"
         isByName = !names.isEmpty
+        hasUnexaminedNames = names.count > Self.examinedNames
         guard isByName, ask == nil, service == nil else { return }
 
         let users: [UserRecord] = try await cluster.connected { client in
@@ -59,6 +61,7 @@ struct RecheckWording {
         if !firstChecks.isEmpty {
             notes.append(
                 "this is the first check of direct messages for \(firstChecks.joined(separator: ", "))"
+                    + (hasUnexaminedNames ? ", and maybe for names after the first \(Self.examinedNames)" : "")
                     + (costsMoney ? "; X charges for it" : ""))
         }
         if !lists.isEmpty {

@@ -71,7 +71,8 @@ struct Person {
 
         var data = PersonalData()
         data.names = Set(labels.names + listings.flatMap(\.listEntries).flatMap(\.names)).sorted().map(\.folded)
-        data.accountID = labels.account?.text
+        // A list that does not count identifies nobody, but its entry is stored all the same.
+        data.accountID = (labels.account ?? listings.flatMap(\.listEntries).compactMap(\.listed.account).first)?.text
         data.profiles = users.compactMap { AccountProfile(stored: $0.profile) }
         data.knownAnswers = known.map(PersonalData.KnownAnswer.init)
         data.events = known.flatMap(\.reports).map(API.Event.init)
