@@ -212,6 +212,7 @@ package struct Registry: Hashable, Sendable {
         if let names = change.discoverFor { service.settings.discoverFor = names }
         if let direction = change.direction { service.settings.direction = direction }
         if service == old { return .service(service, created: false) }
+        if let old, stateVersion >= StateVersion.taskReasons { service.noteFormerTargets(of: old) }
         if let position {
             services[position] = service
         } else {

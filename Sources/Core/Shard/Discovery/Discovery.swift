@@ -53,11 +53,16 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
         guard owner.lists > 0, let decision = check.findings.decision,
             try decision.at >= ledger.freshSince(in: check.service.name),
             try check.findings.lastDecision(where: { $0.row.verdict != .unknown })?.row.verdict == .listed,
-            // Another service may have found since that the account is gone.
-            try decision.at == context.now || AnswerReader(stores: stores).lastCheck(of: check.user)?.isAbsent != true,
+            try !wasFoundAbsent(check.user, since: decision.at),
             let history = try ListHistory(owner, in: lists)
         else { return [] }
         return try history.presentLists().compactMap { try graph.lists.list(ListID(owner: owner.id, number: $0)) }
+    }
+
+    /// Whether another service has found that the account is gone or has opted out, after its list was read.
+    private func wasFoundAbsent(_ user: UserRow, since time: Timestamp) throws -> Bool {
+        guard time < context.now, let last = try AnswerReader(stores: stores).lastCheck(of: user) else { return false }
+        return last.isAbsent && last.checkedAt.map { $0 >= time } == true
     }
 
     /// Queues the list, or records that its names are beyond `maxDepth`.

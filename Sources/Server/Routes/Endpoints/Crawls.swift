@@ -28,7 +28,7 @@ extension Endpoints {
             seeds += try await keys(ofSeed: name, in: service, call)
         }
 
-        // The stop comes first, so that a call which breaks off in between can be repeated.
+        // The stop comes first, so that it holds even if the call breaks off.
         let stopped = try await call.run(SteerCrawlCall(.stop, of: service))
         for key in seeds { try await call.run(CommandCall(.graph(.forgetSeed(key, service)), to: .user(key))) }
 
@@ -50,7 +50,7 @@ extension Endpoints {
         let areSeeds = try await call.run(all: keys.map { QueryCall.isSeed($0, of: service) })
         guard areSeeds.contains(true) else {
             throw Refusal.conflict(
-                "\(name.folded) is no seed of \(service), so nothing was stopped or forgotten; the seeds have depth 0 in "
+                "\(name.folded) is no seed of \(service), so this call has changed nothing; the seeds have depth 0 in "
                     + "\"dmcheck export --service \(service) --what accounts\"")
         }
         return zip(keys, areSeeds).filter(\.1).map(\.0)

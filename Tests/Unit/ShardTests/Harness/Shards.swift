@@ -107,6 +107,9 @@ final class Shards {
             ?? Service(name: name, schema: .verdict, state: state, settings: ServiceSettings())
         service.state = state
         change(&service)
+        if let old = services.first(where: { $0.name == name }), stateVersion >= StateVersion.taskReasons {
+            service.noteFormerTargets(of: old)
+        }
         services.removeAll { $0.name == name }
         services.append(service)
         let configuration = DomainConfiguration(

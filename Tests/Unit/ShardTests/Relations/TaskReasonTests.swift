@@ -175,6 +175,45 @@ struct TaskReasonTests {
         #expect(try read(crawl) == [])
     }
 
+    @Test("a service that is taken out of discoverFor stops reading when its feeder is continued")
+    func I26_formerTarget() throws {
+        let crawl = try crawl { ($0.maxDepth, $0.discoverFor) = (5, [.followers]) }
+        try crawl.list("seed", ["a"])
+        try crawl.settle()
+        let lease = try #require(try crawl.shards.lease(crawl.ann, service: .followers).first)
+        try crawl.report([Crawl.part("a", ["b", "c"])], lease)
+        try crawl.settle()
+        #expect(try crawl.shards.counts(.followers).waitingForCrawl == 2)
+
+        try crawl.shards.configure(.followings) { $0.settings.discoverFor = [.followings] }
+        try steer(crawl, .discover)
+        #expect(try crawl.shards.counts(.followers).waitingForCrawl == 0)
+        #expect(try read(crawl, [:]) == ["a"])
+    }
+
+    @Test("a list from a checker of one's own still leads on, although an older check has found the account suspended")
+    func listAfterSuspension() throws {
+        let crawl = try crawl()
+        try crawl.shards.add(["a"], service: .followers)
+        let lease = try #require(try crawl.shards.lease(crawl.ann, service: .followers).first)
+        try crawl.report([Crawl.outcome("a", .suspended)], lease)
+
+        let own = ServiceName(stored: "space")
+        var settings = try #require(crawl.shards.services.first { $0.name == .followings }).settings
+        (settings.ownChecker, settings.direction) = (true, .followings)
+        try crawl.shards.configure(own) { $0 = Service(name: own, schema: .users, state: .active, settings: settings) }
+        crawl.shards.advance(seconds: 1)
+        try crawl.shards.add(["a"], service: own)
+        let second = try #require(try crawl.shards.lease(crawl.bob, service: own).first)
+        try crawl.report([Crawl.part("a", ["b"])], second)
+        try crawl.settle()
+
+        crawl.shards.advance(seconds: 1)
+        try crawl.shards.steer(own, .discover)
+        try crawl.settle()
+        #expect(try crawl.shards.counts(own).waitingForCrawl == 1)
+    }
+
     @Test("a crawl of state version 14 is stopped and continued, also from a seed that had no list")
     func takeover() throws {
         let crawl = try crawl(stateVersion: StateVersion.discoveryPasses)
