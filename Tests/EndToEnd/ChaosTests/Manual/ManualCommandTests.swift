@@ -237,7 +237,7 @@ struct ManualCommandTests {
             try await eventually("the second crawl has ended") { try await reader.isIdle("space") }
             try await reader.run("dmcheck export --service space --format graphml > space.graphml")
             #expect(try reader.edges("space.graphml") == ["esa.int nature.com"])
-            try await reader.next("--older-than 20d", prints: "nothing is left")
+            #expect(try await reader.next("--older-than 20d").contains("nothing is left"))
         }
     }
 
