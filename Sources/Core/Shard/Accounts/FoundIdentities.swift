@@ -88,10 +88,10 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
     /// Whether a lease that was granted before a revert has found the withdrawn id under the user's own name. The id would
     /// have stayed if that result had arrived first.
     private func confirmsWithdrawnID(_ observed: NameObservation, of user: UserRow) throws -> Bool {
-        guard context.version.includes(.taskReasons), user.account == nil, let id = user.past.withdrawnID else {
+        guard context.version.includes(.taskReasons), user.account == nil, let id = observed.account else {
             return false
         }
-        return try observed.account == id && observed.name == .own && isOnlyID(id, of: user)
+        return try observed.name == .own && isOnlyID(id, of: user)
     }
 
     /// Whether no list and no check has ever given the user another id.
