@@ -49,7 +49,7 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
             {
                 try withdrawID(of: &user, shownAfter: finder)
             }
-            if user.account == nil, let id = try nameObservations.foundID(of: user) {
+            if user.account == nil, let id = try nameObservations.foundID(of: user) ?? confirmedID(of: user) {
                 try setAccount(id, of: &user, isFound: true)
                 try endDoubts(of: &user)
             }
@@ -92,6 +92,15 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
             return false
         }
         return try observed.name == .own && isOnlyID(id, of: user)
+    }
+
+    /// The withdrawn id, if a doubted result confirms it. Such a result may have been reverted when the id was withdrawn.
+    private func confirmedID(of user: UserRow) throws -> AccountID? {
+        guard context.version.includes(.taskReasons), !user.past.doubtedLeases.isEmpty else { return nil }
+        let found = try nameObservations.newest(
+            of: user, counting: { !$0.isReverted }, { $0.name == .own ? $0.account ?? user.past.withdrawnID : nil })
+        guard let id = found?.found, try isOnlyID(id, of: user) else { return nil }
+        return id
     }
 
     /// Whether no list and no check has ever given the user another id.

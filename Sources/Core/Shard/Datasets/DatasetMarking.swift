@@ -284,7 +284,8 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
     {
         guard let service = needs.service(for: question, about: user), service.state != .revoked else { return .kept }
         let marking = Marking(service: service.name, lane: lane)
-        let isNew: Bool = try marker.recheck(user, marking, queues.queue(marking), origin: .need)
+        let isResumed: Bool = try resumeUnconfirmedCheck(of: &user, in: service, with: findings)
+        let isNew: Bool = try marker.recheck(user, marking, queues.queue(marking), origin: .need) || isResumed
         if oldLogResetsDepth(after: findings), service.schema == .users {
             try graph.lists.add(graph.ownerID(user.uid, service.name), depth: ListOwner.outsideCrawl)
         }
@@ -292,6 +293,20 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
         if !user.marks.isDisjoint(with: outdated) { try users.mark(user.uid, outdated, false) }
         user = try users.find(uid: user.uid) ?? user
         return isNew ? .requeued : .running
+    }
+
+    /// A new check would throw away the readings of a withdrawn one. Returns whether that one waits again.
+    private func resumeUnconfirmedCheck(of user: inout UserRow, in service: Service, with findings: Findings) throws
+        -> Bool
+    {
+        guard context.version.includes(.taskReasons), findings.state == .unmarked, !findings.undecided.isEmpty else {
+            return false
+        }
+        var readings = UnconfirmedReadings(stores: stores)
+        guard try readings.resume(TaskReasons(stores: stores).latestCheck(of: user, in: service)) else { return false }
+        try readings.finish()
+        user = try users.find(uid: user.uid) ?? user
+        return true
     }
 
     // MARK: Old logs

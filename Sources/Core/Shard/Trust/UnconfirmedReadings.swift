@@ -3,7 +3,7 @@ import Values
 
 /// Lets a withdrawn task wait again, if it has readings that no second client has confirmed yet.
 ///
-/// Only the results of one check decide together. So a crawl that goes on continues that check, and begins no new one.
+/// Only the results of one check decide together. So a crawl or a dataset continues that check, and begins no new one.
 struct UnconfirmedReadings: UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesDatasets, UsesGraph, UsesTrust {
     let stores: Stores
     /// The buckets whose users must be grouped by their voters again.

@@ -228,7 +228,7 @@ final class SteeredCrawl {
         orders.certain.insert(key)
     }
 
-    /// An order or a dataset begins a new check for a withdrawn list, in which earlier readings do not count.
+    /// An order begins a new check for a withdrawn list, in which earlier readings do not count.
     private func order(_ keys: [ListKey], _ send: () throws -> Void) throws {
         let unmarked = try keys.filter { try state(of: $0) == .unmarked }
         try send()
@@ -243,9 +243,7 @@ final class SteeredCrawl {
         let datasetName = try #require(DatasetName(Self.datasetName))
         if dataset == nil {
             let members = Set((0..<6).map { _ in drawAccount() })
-            try order(members.sorted().map { ListKey(.followings, $0) }) {
-                try shards.addDataset(members.sorted(), under: DatasetChange(questions: [.followings]))
-            }
+            try shards.addDataset(members.sorted(), under: DatasetChange(questions: [.followings]))
             dataset = (members, 0)
             return
         }
