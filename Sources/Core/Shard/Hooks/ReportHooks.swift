@@ -4,7 +4,7 @@ import Values
 /// The points at which datasets, lists, aliases and trust take part in a report, in the order in which it passes them.
 ///
 /// The hooks that run for each row are inlined, and take large values `inout` so that they are not copied.
-struct ReportHooks: UsesLeases, UsesChannels, UsesDatasets, UsesGraph, UsesIdentities, UsesTrust {
+struct ReportHooks: UsesUsers, UsesLeases, UsesChannels, UsesDatasets, UsesGraph, UsesIdentities, UsesTrust {
     let stores: Stores
 
     private var leaseHooks: LeaseHooks { LeaseHooks(stores: stores) }
@@ -39,15 +39,24 @@ struct ReportHooks: UsesLeases, UsesChannels, UsesDatasets, UsesGraph, UsesIdent
     /// Keeps the id that the client has found for a user without one.
     @inline(__always)
     func addIdentity(
-        from result: ReportedResult, to observation: inout ObservationRow, _ report: inout ReportInProgress
-    ) {
+        from result: ReportedResult, of uid: Int64, to observation: inout ObservationRow,
+        _ report: inout ReportInProgress
+    ) throws {
         let position: Int = observation.position
         if let found = result.accountID, report.users.entries[position].user?.accountID == nil, !oldLogDropsIDs {
             observation.account = found
             // The account was looked up by name, so it has that name.
-            if observation.foundName == nil, !oldLogDropsNames { observation.foundName = .own }
+            if observation.foundName == nil, !oldLogDropsNames, try !hasLostID(uid, since: report.lease.number) {
+                observation.foundName = .own
+            }
         }
         if observation.foundName != nil, oldLogDropsNames { observation.foundName = nil }
+    }
+
+    /// Whether the lease contained an id that has been withdrawn since. Its client may then not have asked for the name.
+    private func hasLostID(_ uid: Int64, since lease: Int64) throws -> Bool {
+        guard identities.isInUse, context.version.includes(.taskReasons) else { return false }
+        return try users.find(uid: uid)?.past.doubtedLeases.contains(lease) == true
     }
 
     /// Compares the row with its user's known answer, if there is one.

@@ -68,7 +68,7 @@ struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations {
         }
 
         var observation = ObservationRow(result, at: position)
-        hooks.addIdentity(from: result, to: &observation, &report)
+        try hooks.addIdentity(from: result, of: uid, to: &observation, &report)
         switch try report.kind.take(result, uid: uid, observation: &observation) {
         case .whole:
             report.changes[position] = row
