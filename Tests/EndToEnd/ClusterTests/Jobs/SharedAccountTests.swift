@@ -43,7 +43,11 @@ struct SharedAccountTests {
             try await recheck("mine", office, &sky)
             for person in [0, 1] { sky.people[person].state = .active }
             try await recheck("mine", office, &sky)
-            #expect(try await changes(office, "&since=\(start)") == [])
+            let absences = [
+                "h1.example verdict listed nonexistent", "h1.example verdict nonexistent listed",
+                "h2.example verdict listed protected", "h2.example verdict protected listed",
+            ]
+            #expect(try await changes(office, "&since=\(start)") == Array(absences.dropFirst(isAwayAtFirst ? 1 : 0)))
             sky.people[0].follows = [1]
             try await recheck("mine", office, &sky)
             #expect(try await changes(office).map { $0.dropFirst(11) } == ["follow h1.example h2.example"])

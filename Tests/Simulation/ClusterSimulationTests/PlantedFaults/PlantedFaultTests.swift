@@ -28,7 +28,8 @@ struct PlantedFaultTests {
             guard let violation = violations.first(where: { $0.hasPrefix(fault.rule ?? "") }) else { continue }
             print("| \(fault) | \(detector.name) | seed \(seed) | \(violation.prefix { $0 != "\n" }.prefix(150)) |")
             guard Self.controls.withLock({ $0.insert("\(detector.name) \(seed)").inserted }) else { return }
-            #expect(try detector.run(seed, nil) == [], "\(detector.name) without a fault, seed \(seed)")
+            let violationsWithoutFault = try detector.run(seed, nil)
+            #expect(violationsWithoutFault == [], "\(detector.name) without a fault, seed \(seed)")
             return
         }
         Issue.record("\(detector.name) does not find \(fault) with any seed up to \(detector.lastSeed)")
