@@ -47,7 +47,7 @@ await tab.go(`${base}/`);
 await tab.shows("#crawl-followings-bluesky", /Stop/);
 assert.ok((await tab.evaluate("document.querySelector('#crawl-followings-bluesky button').getBoundingClientRect().right")) <= 390);
 
-step("an old browser is told so");
+step("the console says that the browser is too old");
 await (await browser.open(`${base}/signin`, "delete Array.prototype.toSorted")).shows("body", /^This browser is too old/);
 await browser.close();
 process.exit(0);

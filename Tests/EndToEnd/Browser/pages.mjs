@@ -214,7 +214,7 @@ assert.deepEqual(browser.errors, []);
 await assert.rejects(ada.evaluate(`fetch("http://${peer}/")`));
 await until("the browser reports the violation", () => browser.errors.length > 0);
 
-step("a browser that is too old is told so");
+step("the volunteer's page says that the browser is too old");
 for (const path of ["/volunteer", "/thanks"]) {
   await (await browser.open(base + path, "delete AbortSignal.prototype.throwIfAborted")).shows("main", /^This browser is too old[^\n]*$/);
 }

@@ -19,7 +19,7 @@ struct ServiceRotation: Sendable {
     /// The first one is asked next. It is empty only until the cluster has first listed its services.
     private(set) var names: [String]
     private var listing: Retry = Retry()
-    /// The services that this round has asked in vain, and those whose delay from an earlier round is not over.
+    /// The services that gave no lease in this round, and those whose delay from an earlier round is not over.
     private var round: [String: (delay: Double, lacksWork: Bool)] = [:]
     /// How often this round has turned to a service because the node said that it has work.
     private var followedHints: Int = 0
