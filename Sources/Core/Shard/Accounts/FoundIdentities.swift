@@ -21,7 +21,7 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
         var user: UserRow = user
         if user.account == nil, let id = observed.account {
             try setAccount(id, of: &user, isFound: true)
-            try endDoubts(of: &user)
+            if try endDoubts(of: &user) { identities.noteRedecision(of: user.uid) }
         }
         try identities.recordCheck(of: user, foundAs: user.name(for: observed.name))
         if user.marks.contains(.unboundRows) {
@@ -41,6 +41,8 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
     }
 
     /// Reads the user's checks again, after some of them were reverted or restored.
+    ///
+    /// It must not ask for another such reading: the log entry ends only when none is left.
     func decideAgain(_ user: UserRow) throws {
         var user: UserRow = user
         if user.account == nil || user.marks.contains(.foundID) {
@@ -51,7 +53,7 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
             }
             if user.account == nil, let id = try nameObservations.foundID(of: user) ?? confirmedID(of: user) {
                 try setAccount(id, of: &user, isFound: true)
-                try endDoubts(of: &user)
+                if try staysWithoutDoubts(id, of: user) { try endDoubts(of: &user) }
             }
         }
         try identities.setName(currentName.lastName(of: user)?.found ?? user.ownName, of: user)
@@ -80,7 +82,7 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
         try users.saveNameAndPast(of: &user)
         guard user.account == nil else { return }
         try setAccount(id, of: &user, isFound: true)
-        try endDoubts(of: &user)
+        if try endDoubts(of: &user) { identities.noteRedecision(of: user.uid) }
         try users.mark(user.uid, .foundID, false)
         try users.mark(user.uid, .listedID)
     }
@@ -99,8 +101,17 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
         guard context.version.includes(.taskReasons), !user.past.doubtedLeases.isEmpty else { return nil }
         let found = try nameObservations.newest(
             of: user, counting: { !$0.isReverted }, { $0.name == .own ? $0.account ?? user.past.withdrawnID : nil })
-        guard let id = found?.found, try isOnlyID(id, of: user) else { return nil }
+        guard let id = found?.found, try isOnlyID(id, of: user), try staysWithoutDoubts(id, of: user) else {
+            return nil
+        }
         return id
+    }
+
+    /// Whether ``decideAgain(_:)`` would leave the user this id once the doubted results count again.
+    private func staysWithoutDoubts(_ id: AccountID, of doubted: UserRow) throws -> Bool {
+        var user: UserRow = doubted
+        user.past.doubtedLeases = 0..<0
+        return try nameObservations.isConfirmed(id, of: user, shownAfter: lastLease(finding: id, for: user))
     }
 
     /// Whether no list and no check has ever given the user another id.
@@ -109,16 +120,17 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
         return user.past.withdrawnID ?? id == id && found.allSatisfy { $0 == id }
     }
 
-    /// Lets the doubted results count again if the user has got back the id that their leases contained.
-    private func endDoubts(of user: inout UserRow) throws {
+    /// Lets the doubted results count again if the user has got back the id that their leases contained. Returns whether it has.
+    @discardableResult
+    private func endDoubts(of user: inout UserRow) throws -> Bool {
         guard context.version.includes(.taskReasons), !user.past.doubtedLeases.isEmpty, let id = user.account,
             try isOnlyID(id, of: user)
-        else { return }
+        else { return false }
 
         user.past.doubtedLeases = 0..<0
         try users.saveNameAndPast(of: &user)
-        identities.noteRedecision(of: user.uid)
         try reviewChecks(of: user)
+        return true
     }
 
     /// For a user of whose results others count from now on.

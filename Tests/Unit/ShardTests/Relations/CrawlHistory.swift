@@ -267,7 +267,10 @@ final class CrawlHistory {
 
     /// Ends an operation with a digest of each shard that has changed.
     func finish() throws {
+        var rounds = 0
         repeat {
+            rounds += 1
+            try #require(rounds < 500, "the shards do not come to rest")
             shards.advance(seconds: 2)
             try shards.stepJobs()
             try shards.deliverTogether()

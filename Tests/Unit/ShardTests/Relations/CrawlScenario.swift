@@ -341,7 +341,7 @@ enum CrawlScenario: String, CaseIterable {
     }
 
     /// All of these operations in a random order. Half of them overtake the jobs and events of the one before.
-    private static func mixed(seed: UInt64, trust: ServiceSettings.Trust) throws -> CrawlHistory {
+    static func mixed(seed: UInt64, trust: ServiceSettings.Trust) throws -> CrawlHistory {
         let all: [ServiceName] = [.followings, .followers, .dmcheck]
         let history = try CrawlHistory(seed: seed) { ($0.discoverFor, $0.trust, $0.trustAfter) = (all, trust, 4) }
         let volunteers = [history.ann, history.bob, history.cyd, history.liar]
