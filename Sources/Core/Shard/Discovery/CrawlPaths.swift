@@ -102,8 +102,9 @@ struct CrawlPaths: UsesTasks, UsesQueues, UsesGraph {
 
     /// The owner's paths with one more that a list has given; `nil` if that changes nothing.
     func improving(_ paths: [CrawlPath], by new: CrawlPath, in service: Service) -> [CrawlPath]? {
-        // A seed is as near as can be.
-        if lead(among: paths, in: service)?.isSeed == true { return nil }
+        // A seed is as near as can be. But another service's path is an entrance, which stays if the seed is forgotten.
+        let isEntrance = new.source != service.name && service.schema == .users
+        if !isEntrance, lead(among: paths, in: service)?.isSeed == true { return nil }
         guard let place = paths.firstIndex(where: { $0.source == new.source }) else { return paths + [new] }
         guard isPresent(new, in: service) else { return nil }
 

@@ -50,16 +50,16 @@ struct CrawlSteering: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
 
     // MARK: Seeds
 
-    /// Notes that an operator adds seeds. Returns whether the service reads lists, so that new users need ``saveSeed(_:in:)``.
+    /// Notes that an operator adds seeds. Returns whether the service reads lists, so that new users need a seed's path.
     func beginSeeds(in name: ServiceName) throws -> Bool {
         guard context.schema(of: name) == .users else { return false }
         try graph.ledger.set(.lastSeedRun, to: context.latestRun, of: name)
         return true
     }
 
-    func saveSeed(_ uid: Int64, in name: ServiceName) throws {
+    func saveSeed(_ uid: Int64, in name: ServiceName, keeping entrances: [CrawlPath] = []) throws {
         let run = context.service(name)?.runs.isStopped == true ? context.latestRun : 0
-        try paths.save([CrawlPath(source: nil, run: run, depth: 0)], of: graph.ownerID(uid, name), in: name)
+        try paths.save([CrawlPath(source: nil, run: run, depth: 0)] + entrances, of: graph.ownerID(uid, name), in: name)
     }
 
     /// For a user that is there already. Returns whether a crawl goes on from its stored result.
@@ -67,7 +67,8 @@ struct CrawlSteering: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
         guard let service = context.service(name), graph.isInUse || service.schema == .users else { return false }
         let earlier = try paths.paths(of: user, in: service)
         guard paths.lead(among: earlier, in: service)?.isSeed != true else { return false }
-        try saveSeed(user.uid, in: name)
+        let entrances = service.schema == .users ? earlier.filter { !$0.isSeed && $0.source != name } : []
+        try saveSeed(user.uid, in: name, keeping: entrances)
         for source in [name] + earlier.compactMap(\.source) { try graph.crawl.unpark(user.uid, by: source) }
         guard service.schema == .users, try tasks.latest(of: user, service: name) != nil else { return false }
 

@@ -112,6 +112,23 @@ struct TaskReasonTests {
         #expect(try crawl.listed(by: "seed") == ["a", "b"])
     }
 
+    @Test("a forgotten seed stays in a service whose feeder names it", arguments: [true, false])
+    func forgottenSeedOfFedService(isSeedFirst: Bool) throws {
+        let crawl = try crawl { $0.discoverFor = [.followers] }
+        if isSeedFirst { try crawl.shards.add(["a"], service: .followers) }
+        try crawl.list("seed", ["a"])
+        try crawl.settle()
+        if !isSeedFirst { try crawl.shards.add(["a"], service: .followers) }
+
+        try crawl.shards.steer(.followers, .stop)
+        try crawl.apply(.graph(.forgetSeed(name("a"), .followers)), at: "a")
+        try crawl.shards.steer(.followers, .discover)
+        try crawl.settle()
+        let counts = try crawl.shards.counts(.followers)
+        #expect(counts.pending + counts.bucketed == 1)
+        try crawl.shards.expectReasonsForTasks()
+    }
+
     @Test("a recheck counts the names beyond maxDepth once")
     func leftOutAfterRecheck() throws {
         let crawl = try crawl { $0.maxDepth = 1 }
