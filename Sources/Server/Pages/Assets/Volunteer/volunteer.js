@@ -86,5 +86,7 @@ byID("form").addEventListener("submit", event => {
 });
 byID("stop-now").addEventListener("click", () => tab.stop());
 addEventListener("hashchange", () => tab.noteInvite(inviteInLink()));
-addEventListener("pageshow", ({ persisted }) => persisted && tab.resume());
-watchLeaving(isForGood => tab.leave(isForGood));
+watchLeaving(
+  isForGood => tab.leave(isForGood),
+  () => tab.resume(),
+);
