@@ -92,7 +92,7 @@ package enum VolunteerNotice: Hashable, Sendable {
     /// A reason for waiting. Each is announced once, until the volunteer makes progress.
     package enum Wait: Hashable, Sendable {
         case registering, listing, leasing, reporting, quarantine, throttle
-        /// The volunteer has given the waiting users back, and does not get them again yet.
+        /// The volunteer has had the waiting users before, and does not get them again yet.
         case coolDown
         /// No users wait to be checked.
         case work

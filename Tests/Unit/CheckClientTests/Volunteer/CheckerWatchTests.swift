@@ -116,7 +116,7 @@ struct CheckerWatchTests {
         #expect(world.abandoned.isEmpty)
         world.pass(10)
         #expect(world.abandoned == ["a"])
-        #expect(world.notices.contains(.failsOn(screenName: "a_4", "it does not answer")))
+        #expect(world.notices.contains(.givenBackInDoubt(screenName: "a_4", "it does not answer")))
         world.answer(.renewed(Renewal(deadline: Date(timeIntervalSince1970: world.now + 1200))))
         world.endRun("a")
         world.check("a")

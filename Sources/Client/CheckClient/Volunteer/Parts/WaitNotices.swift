@@ -70,7 +70,7 @@ struct WaitNotices: Sendable {
         if let end = coolDowns.values.min(), !configuration.isAlone {
             let time = Self.time(in: end.timeIntervalSince1970 - clockOffset - agenda.now, from: agenda.now)
             let text =
-                "this volunteer has given the waiting users back, and a cool-down (coolDownSeconds) keeps it from them "
+                "this volunteer has had the waiting users before, and a cool-down (coolDownSeconds) keeps it from them "
                 + "until \(time); \(advice(toRun: "vouch"))"
             announce(.coolDown, text, in: &agenda)
         } else if reasons.contains(.cap) {

@@ -219,7 +219,7 @@ extension Volunteer {
             lease.noteHang()
             lease.retry(left.filter { $0 != cause })
         }
-        if let cause { giveBack(cause, of: id, after: failure, isInDoubt: false) }
+        if let cause { giveBack(cause, of: id, after: failure, isInDoubt: true) }
         cancelRuns(of: id)
     }
 }
