@@ -113,7 +113,9 @@ class PersonalData(unittest.TestCase):
             for name, followers in ((f"p{ONLY_LISTED}.example.org", ["p30.example.org", "p32.example.org"]), ("found2", ["owner1"])):
                 refusal = dmcheck("users", "show", name, "--data", self.node.data).stderr
                 self.assertRegex(refusal, f"follows of others name it.*users show {name} --all")
-                self.assertEqual(follows(self.show_and_delete(name), "in"), followers)
+                shown = self.show_and_delete(name)
+                self.assertEqual(follows(shown, "in"), followers)
+                self.assertEqual(shown.get("accountID"), did(ONLY_LISTED) if name != "found2" else None)
 
             paged, cursor = [], ""
             while cursor is not None:
