@@ -16,8 +16,11 @@ public struct Problem: Model {
     @Field(.oneOf(["notApplied", "unknown"])) public var outcome: String? = nil
     /// Why the node is not ready, one sentence each.
     public var reasons: [String]?
+    /// `true` on a 429 for a throttled client. Without it, a 429 is a limit on requests. Nodes before 0.10.0 leave it out.
+    public var throttled: Bool?
 
-    package static let schemaNote = "RFC 9457; field: the offending field as a path; outcome: on 500, 503 and 504"
+    package static let schemaNote =
+        "RFC 9457; field: the offending field as a path; outcome: on 500, 503 and 504; throttled: on a 429 for a throttled client"
     package init() {}
 
     /// Creates a problem.

@@ -13,6 +13,8 @@ package struct HTTPProblem: Error, Equatable, Sendable {
     package var outcome: DeliveryOutcome?
     /// Why the node is not ready, one sentence each; for `503` of `/readyz`.
     package var reasons: [String] = []
+    /// Whether the client is throttled; for `429`.
+    var isThrottle: Bool = false
     /// The methods that the path supports; for `405`.
     var allow: [String] = []
     /// Whether the connection ends with this answer.
@@ -42,6 +44,7 @@ extension HTTPProblem {
             slug: slug.rawValue, status: status, title: slug.title, detail: detail, field: field,
             retryAfterSeconds: retryAfterSeconds.map { Double($0) }, outcome: outcome?.rawValue)
         if !reasons.isEmpty { body.reasons = reasons }
+        if isThrottle { body.throttled = true }
         return body.jsonBytes
     }
 
@@ -94,6 +97,13 @@ extension HTTPProblem {
 
     package static func unsupportedMediaType(expected: [String]) -> HTTPProblem {
         HTTPProblem(slug: .unsupportedMediaType, detail: "This call takes \(expected.joined(separator: ", ")).")
+    }
+
+    /// - Parameter rest: how the sentence "This client is throttled" goes on. Older clients look for that word.
+    package static func throttled(_ rest: String, retryAfterSeconds: Int) -> HTTPProblem {
+        var problem: HTTPProblem = rateLimited("This client is throttled \(rest)", retryAfterSeconds: retryAfterSeconds)
+        problem.isThrottle = true
+        return problem
     }
 
     package static func rateLimited(_ detail: String, retryAfterSeconds: Int) -> HTTPProblem {

@@ -263,10 +263,14 @@ for (const isVisible of [true, false]) {
   });
 }
 
-const throttle = problem(429, "rate-limited", { detail: "This client is throttled.", retryAfterSeconds: 900 });
+const throttle = fields => {
+  const answer = problem(429, "rate-limited", { ...fields, retryAfterSeconds: 900 });
+  return ({ method }) => (method === "POST" ? answer : undefined);
+};
 for (const [cause, fault] of [
   ["a content blocker", ({ to }) => (to === "bluesky" ? { status: 0 } : undefined)],
-  ["a throttle", ({ method }) => (method === "POST" ? throttle : undefined)],
+  ["a throttle", throttle({ detail: "Please wait.", throttled: true })],
+  ["an older node's throttle", throttle({ detail: "This client is throttled." })],
 ]) {
   test(`a tab that ${cause} holds up learns that the campaign is over`, async () => {
     const world = new World();

@@ -106,7 +106,8 @@ extension ClientError {
     /// Whether the cluster has throttled the client. The limit on requests per second has the same status.
     var isThrottle: Bool {
         guard case .refused(let problem) = self else { return false }
-        return problem.kind == .rateLimited && problem.detail?.contains("throttled") == true
+        // A node before 0.10.0 says it only in words.
+        return problem.kind == .rateLimited && problem.throttled ?? (problem.detail?.contains("throttled") == true)
     }
 
     /// Whether the error is transient, so that a retry may succeed.

@@ -55,8 +55,8 @@ extension Endpoints {
         else { return Refusal.rateLimited(retryAfterSeconds: seconds) }
         // Rounded up to a minute. The wait is known only in whole seconds, so a finer end would differ in each answer.
         let end: Substring = environment.now().adding(seconds: seconds + 60).text.prefix("2000-01-01T00:00".count)
-        return HTTPProblem.rateLimited(
-            "This client is throttled until \(end)Z: \(SanctionWording.shown(reason)).", retryAfterSeconds: seconds)
+        return HTTPProblem.throttled(
+            "until \(end)Z: \(SanctionWording.shown(reason)).", retryAfterSeconds: seconds)
     }
 
     /// Parses the lease id in the path. For a malformed id, the coordinator still authenticates the caller and counts

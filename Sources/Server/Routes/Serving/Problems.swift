@@ -42,11 +42,8 @@ extension HTTPProblem {
             case .idempotencyMismatch:
                 HTTPProblem(
                     slug: .idempotencyMismatch, detail: "This Idempotency-Key was sent before with a different body.")
-            // Volunteers tell a throttle from a limit on requests by the word "throttled".
             case .rateLimited(let seconds):
-                .rateLimited(
-                    "This client is throttled for \(seconds) s more. Its record has the reason.",
-                    retryAfterSeconds: seconds)
+                .throttled("for \(seconds) s more. Its record has the reason.", retryAfterSeconds: seconds)
             case .unavailable(let outcome, let seconds, let cause):
                 .unavailable(cause.detail, retryAfterSeconds: seconds, outcome: outcome)
             case .timeout(let outcome):

@@ -78,7 +78,9 @@ struct HeldBackWorkTests {
             try await node.settled { try await node.counts(service: service)["leased"] == 0 }
             try await node.settled { try await office.volunteer.record()["state"] == "throttled" }
             let end = try await expectWait("throttled", remedy: "reinstate", in: office)
-            let detail: String = try await office.volunteer.lease(service: service).json["detail"].string ?? ""
+            let refusal = try await office.volunteer.lease(service: service).json
+            #expect(refusal["throttled"] == true)
+            let detail: String = refusal["detail"].string ?? ""
             #expect(detail.hasPrefix("This client is throttled until "), "\(detail)")
             let shownMinute = try #require(detail.firstMatch(of: #/until ([\d-]+T\d\d:\d\d)Z: /#), "\(detail)").1
             #expect(shownMinute > end.prefix(shownMinute.count), "the end is rounded up")
