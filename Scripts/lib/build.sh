@@ -65,7 +65,16 @@ built_programs() {
 }
 
 require_swift() {
-    command -v swift >/dev/null || fail "no swift on the PATH: install Swift 6.3 or later (https://www.swift.org/install/linux)"
+    command -v swift >/dev/null || fail "no swift on the PATH: install Swift 6.3.1 or later (https://www.swift.org/install/linux)"
+    [[ -n ${is_swift_checked:-} ]] || warn_of_old_swift
+    is_swift_checked=yes
+}
+
+# The node uses `async let`, which older compilers can miscompile (swiftlang/swift issues 81771, 87481 and 88750).
+warn_of_old_swift() {
+    [[ $(swift --version 2>&1) =~ Swift\ version\ (([0-9]+)\.([0-9]+)(\.([0-9]+))?) ]] || return 0
+    ((BASH_REMATCH[2] * 1000000 + BASH_REMATCH[3] * 1000 + ${BASH_REMATCH[5]:-0} < 6003001)) || return 0
+    say "warning: Swift ${BASH_REMATCH[1]} can miscompile this program, so that a node crashes; install Swift 6.3.1 or later"
 }
 
 # swiftpm KIND build|test [OPTION ...]: runs `swift build` or `swift test` with the settings that all scripts share, so that none

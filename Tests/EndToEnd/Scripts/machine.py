@@ -50,6 +50,7 @@ class MachineTest(unittest.TestCase):
             case $* in *--scratch-path*) kind=quick ;; *release*) kind=optimised ;; *) kind=plain ;; esac
             folder=$HOME/.build/$kind-programs
             case $* in
+                --version) echo "Swift version ${{SWIFT_VERSION:-6.3.1}} (made up)" ;;
                 *--help) echo "  --build-system {build_systems} xcode" ;;
                 *--show-bin-path) echo "$folder" ;;
                 build*) echo "${{SWIFT_SAYS:-}}" && mkdir -p "$folder" && cp "$HOME/bin/program" "$folder/dmcheck" ;;

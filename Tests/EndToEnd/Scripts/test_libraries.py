@@ -71,6 +71,16 @@ class Libraries(MachineTest):
         self.assertIn("has SQLite 3.36.0, and dmcheck needs 3.37", output)
         self.assertNotIn("swift", self.calls())
 
+    def test_an_old_swift_gets_one_warning_before_the_build(self):
+        self.add("program")
+        self.add_swift()
+        for version, warnings in {"6.2.4": 1, "6.3": 1, "6.3.1": 0, "6.10": 0, "7.0": 0}.items():
+            with self.subTest(version):
+                shutil.rmtree(self.clone / ".build", ignore_errors=True)
+                output = self.shell("Scripts/check cluster/sample-list.csv", SWIFT_VERSION=version)
+                before_the_build = output[: output.index("The first build")]
+                self.assertEqual(before_the_build.count(f"Swift {version} can miscompile"), warnings)
+
     def test_an_old_openssl_is_refused(self):
         (self.headers / "openssl/opensslv.h").write_text('#define OPENSSL_VERSION_TEXT "OpenSSL 1.1.1w"\n')
         self.assertIn("has OpenSSL 1.1.1w, and dmcheck needs 3.0", self.shell(INSTALL, status=1))
