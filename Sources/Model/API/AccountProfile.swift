@@ -16,27 +16,66 @@ public struct AccountProfile: Model {
     /// When it was created.
     public var createdAt: Date?
 
-    /// The longest texts that a platform allows, in bytes.
-    private static let displayNameBytes: Int = 640, bioBytes: Int = 2560
+    /// Where a field is kept.
+    package enum Property {
+        case text(WritableKeyPath<AccountProfile, String?>)
+        case count(WritableKeyPath<AccountProfile, Int?>)
+        case time(WritableKeyPath<AccountProfile, Date?>)
+    }
+
+    package static func property(of field: ProfileField) -> Property {
+        switch field {
+        case .displayName: .text(\.displayName)
+        case .bio: .text(\.bio)
+        case .followersCount: .count(\.followersCount)
+        case .followingsCount: .count(\.followingsCount)
+        case .postsCount: .count(\.postsCount)
+        case .createdAt: .time(\.createdAt)
+        }
+    }
+
     /// No platform is older. Bluesky has the year 1 where it does not know.
     private static let earliest = Date(timeIntervalSince1970: 1_000_000_000)
 
     package static let schemaNote: String =
-        "displayName is cut at \(displayNameBytes) bytes and bio at \(bioBytes); a value that cannot be true is ignored"
+        ProfileField.texts.map { "\($0.rawValue) is cut at \($0.longestText) bytes; " }.joined()
+        + "a value that cannot be true is ignored"
 
     /// Creates an empty profile.
     public init() {}
 
+    /// Asks for each field as a text or as a count, by its kind. A time that cannot be read is left out.
+    package init(text: (ProfileField) -> String?, count: (ProfileField) -> Int?) {
+        for field in ProfileField.allCases {
+            switch Self.property(of: field) {
+            case .text(let path): self[keyPath: path] = text(field)
+            case .count(let path): self[keyPath: path] = count(field)
+            case .time(let path): self[keyPath: path] = text(field).flatMap(JSONCoding.moment)
+            }
+        }
+    }
+
+    /// The field as a table shows it.
+    package func text(of field: ProfileField) -> String? {
+        switch Self.property(of: field) {
+        case .text(let path): self[keyPath: path]
+        case .count(let path): self[keyPath: path].map(String.init)
+        case .time(let path): self[keyPath: path].map { Timestamp($0).text }
+        }
+    }
+
     /// The same within the limits, and without what is empty or cannot be true; `nil` if nothing is left.
     package var bounded: AccountProfile? {
-        var profile: AccountProfile = self
-        profile.displayName = displayName?.cut(at: Self.displayNameBytes)
-        profile.bio = bio?.cut(at: Self.bioBytes)
-        for count in [\Self.followersCount, \.followingsCount, \.postsCount]
-        where !(0...Int(Int32.max)).contains(self[keyPath: count] ?? 0) {
-            profile[keyPath: count] = nil
+        var profile = AccountProfile()
+        for field in ProfileField.allCases {
+            switch Self.property(of: field) {
+            case .text(let path): profile[keyPath: path] = self[keyPath: path]?.cut(at: field.longestText)
+            case .count(let path):
+                profile[keyPath: path] = self[keyPath: path].flatMap { (0...Int(Int32.max)).contains($0) ? $0 : nil }
+            case .time(let path):
+                profile[keyPath: path] = self[keyPath: path].flatMap { $0 < Self.earliest ? nil : Timestamp($0).date }
+            }
         }
-        profile.createdAt = createdAt.flatMap { $0 < Self.earliest ? nil : Timestamp($0).date }
         return profile == AccountProfile() ? nil : profile
     }
 }

@@ -43,7 +43,7 @@ package struct ChangeDataset: APIOperation {
         "longer lists are skipped; by default \(CommonLimits.datasetMaxConnections) on Bluesky, and the service's on X or if it was changed"
     static let maxAgeNote: String = "older answers are asked again; by default 7 days on Bluesky, and none on X"
     static let everyNote: String = "the cluster rechecks it once in each such period; 0, the default, is never"
-    static let detailsNote: String = "keep each account's displayName, bio, counts and createdAt; false erases them"
+    static let detailsNote: String = "keep each account's \(ProfileField.names); false erases them"
     static let fromNote: String =
         "who will write: up to \(CommonLimits.senders) accounts on Bluesky, with commas; none removes them"
     static let sourceNote: String =

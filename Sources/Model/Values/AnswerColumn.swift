@@ -1,11 +1,48 @@
 import Coding
 
-/// A column that an answer table adds to its owner's. The raw value is the heading, and the cases are in the table's order.
-package enum AnswerColumn: String, Sendable, CaseIterable {
+/// A column that an answer table adds to its owner's. The raw value is the heading.
+package enum AnswerColumn: Hashable, Sendable, CaseIterable {
     case accountID, currentName, verdict, canWrite, why, via, followsYou, youFollow, followings, followers
     case checkedAt, changedAt, previousVerdict, flags
-    case displayName, bio, groups, followersCount, followingsCount, postsCount, createdAt
-    case joinedAt, leftAt
+    case profile(ProfileField)
+    case groups, joinedAt, leftAt
+
+    /// In the table's order. The column `groups` follows `bio`.
+    package static let allCases: [AnswerColumn] =
+        [.accountID, .currentName, .verdict, .canWrite, .why, .via, .followsYou, .youFollow, .followings, .followers]
+        + [.checkedAt, .changedAt, .previousVerdict, .flags]
+        + details.flatMap { $0 == bio ? [$0, .groups] : [$0] } + [.joinedAt, .leftAt]
+
+    /// A group's table has these two also without details.
+    package static let displayName: AnswerColumn = .profile(.displayName), bio: AnswerColumn = .profile(.bio)
+
+    package var rawValue: String {
+        switch self {
+        case .accountID: "accountID"
+        case .currentName: "currentName"
+        case .verdict: "verdict"
+        case .canWrite: "canWrite"
+        case .why: "why"
+        case .via: "via"
+        case .followsYou: "followsYou"
+        case .youFollow: "youFollow"
+        case .followings: "followings"
+        case .followers: "followers"
+        case .checkedAt: "checkedAt"
+        case .changedAt: "changedAt"
+        case .previousVerdict: "previousVerdict"
+        case .flags: "flags"
+        case .profile(let field): field.rawValue
+        case .groups: "groups"
+        case .joinedAt: "joinedAt"
+        case .leftAt: "leftAt"
+        }
+    }
+
+    package init?(rawValue: String) {
+        guard let column = Self.allCases.first(where: { $0.rawValue == rawValue }) else { return nil }
+        self = column
+    }
 
     /// The condition under which a table has a column.
     package enum Condition: Hashable, Sendable {
@@ -21,7 +58,7 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
 
     /// The prefix for an added column whose heading the owner's file already uses.
     package static let prefix: String = "dmcheck_"
-    package static let details: [AnswerColumn] = allCases.filter { $0.condition == .details }
+    package static let details: [AnswerColumn] = ProfileField.allCases.map(profile)
     package static let reach: [AnswerColumn] = allCases.filter { $0.condition == .senders }
 
     package var condition: Condition {
@@ -31,7 +68,7 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
         case .canWrite, .why, .via, .followsYou, .youFollow: .senders
         case .followings: .asked(.followings)
         case .followers: .asked(.followers)
-        case .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt: .details
+        case .profile: .details
         case .joinedAt, .leftAt: .group
         case .groups: .severalGroups
         }

@@ -162,6 +162,9 @@ static const struct {
     {"leaving.js", (const unsigned char[]){
         #embed "../Pages/Assets/Volunteer/leaving.js" suffix(, 0)
     }},
+    {"links.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Console/links.js" suffix(, 0)
+    }},
     {"lists.js", (const unsigned char[]){
         #embed "../Pages/Assets/Volunteer/lists.js" suffix(, 0)
     }},

@@ -28,7 +28,7 @@ package struct GroupProgress: Codable, Hashable, Sendable {
     package var isCutShort: Bool {
         switch ending {
         case nil: false
-        case .lastPage: ListProgress.Reading(entries: members + hidden).isShort(of: group.size ?? 0)
+        case .lastPage: ListLength.isCutShort(shown: members + hidden, counted: group.size ?? 0)
         case .circle, .refused: true
         }
     }

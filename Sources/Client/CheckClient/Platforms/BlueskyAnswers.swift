@@ -19,10 +19,20 @@ struct ActorProfile: Decodable {
     let labels: [Label]?
     let followersCount: Int?
     let followsCount: Int?
-    let postsCount: Lenient<Int>?
-    let displayName: Lenient<String>?
-    let description: Lenient<String>?
-    let createdAt: Lenient<String>?
+    private let profile: AccountProfile
+
+    private enum CodingKeys: CodingKey { case did, handle, associated, labels, followersCount, followsCount }
+
+    init(from decoder: any Decoder) throws {
+        let fields: KeyedDecodingContainer<CodingKeys> = try decoder.container(keyedBy: CodingKeys.self)
+        did = try fields.decode(String.self, forKey: .did)
+        handle = try fields.decode(String.self, forKey: .handle)
+        associated = try fields.decodeIfPresent(Associated.self, forKey: .associated)
+        labels = try fields.decodeIfPresent([Label].self, forKey: .labels)
+        followersCount = try fields.decodeIfPresent(Int.self, forKey: .followersCount)
+        followsCount = try fields.decodeIfPresent(Int.self, forKey: .followsCount)
+        profile = try AccountProfile(from: decoder, on: .bluesky)
+    }
 
     var accountID: String? { did.utf8.count <= CommonLimits.accountIDBytes ? did : nil }
 
@@ -36,14 +46,7 @@ struct ActorProfile: Decodable {
     var reference: UserReference? { hasOptedOut ? nil : UserReference(listed: handle, id: did, on: .bluesky) }
 
     /// An entry of a list has no counts.
-    var details: AccountProfile? {
-        guard !hasOptedOut else { return nil }
-        return AccountProfile.with {
-            ($0.displayName, $0.bio, $0.postsCount) = (displayName?.value, description?.value, postsCount?.value)
-            ($0.followersCount, $0.followingsCount) = (followersCount, followsCount)
-            $0.createdAt = createdAt?.value.flatMap(JSONCoding.moment)
-        }.bounded
-    }
+    var details: AccountProfile? { hasOptedOut ? nil : profile.bounded }
 
     /// The result has the leased name, whatever the handle is now.
     func result(for user: UserReference) -> CheckResult {

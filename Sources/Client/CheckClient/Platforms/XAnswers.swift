@@ -104,15 +104,10 @@ struct XAccount: Decodable {
     struct Metrics: Decodable {
         let followers: Int?
         let followings: Int?
-        /// Recorded answers of X call this count `tweet_count`, and its specification calls it `post_count`.
-        let tweets: Int?
-        let posts: Int?
 
         enum CodingKeys: String, CodingKey {
             case followers = "followers_count"
             case followings = "following_count"
-            case tweets = "tweet_count"
-            case posts = "post_count"
         }
     }
 
@@ -122,30 +117,25 @@ struct XAccount: Decodable {
     let receivesYourDM: Bool?
     let connections: [String]?
     let metrics: Metrics?
-    let displayName: Lenient<String>?
-    let description: Lenient<String>?
-    let createdAt: Lenient<String>?
+    let profile: AccountProfile?
+
+    init(from decoder: any Decoder) throws {
+        let fields: KeyedDecodingContainer<CodingKeys> = try decoder.container(keyedBy: CodingKeys.self)
+        id = try fields.decodeIfPresent(String.self, forKey: .id)
+        username = try fields.decodeIfPresent(String.self, forKey: .username)
+        protected = try fields.decodeIfPresent(Bool.self, forKey: .protected)
+        receivesYourDM = try fields.decodeIfPresent(Bool.self, forKey: .receivesYourDM)
+        connections = try fields.decodeIfPresent([String].self, forKey: .connections)
+        metrics = try fields.decodeIfPresent(Metrics.self, forKey: .metrics)
+        profile = try AccountProfile(from: decoder, on: .x).bounded
+    }
 
     var name: String? { Platform.x.validName(username) }
-
-    var profile: AccountProfile? {
-        AccountProfile.with {
-            $0.displayName = displayName?.value
-            $0.bio = description?.value
-            $0.followersCount = metrics?.followers
-            $0.followingsCount = metrics?.followings
-            ($0.postsCount, $0.createdAt) = (
-                metrics?.tweets ?? metrics?.posts, createdAt?.value.flatMap(JSONCoding.moment)
-            )
-        }.bounded
-    }
 
     func key(byID: Bool) -> String? { byID ? id : username?.lowercased() }
 
     enum CodingKeys: String, CodingKey {
-        case id, username, protected, description
-        case displayName = "name"
-        case createdAt = "created_at"
+        case id, username, protected
         case receivesYourDM = "receives_your_dm"
         case connections = "connection_status"
         case metrics = "public_metrics"

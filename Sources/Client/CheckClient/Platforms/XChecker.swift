@@ -2,14 +2,17 @@ import Foundation
 
 import struct Values.AccountID
 import enum Values.Platform
+import enum Values.ProfileField
 import struct Values.ScreenName
 
 /// Looks accounts up at X with the volunteer's own token. One run is for up to 100 users, with one request for those
 /// with an id and one for the others, or for one page of a list.
 package actor XChecker: Checker {
     static let verdictFields: String = "protected,receives_your_dm,connection_status"
-    /// X does not charge extra for these fields.
-    static let profileFields: String = "public_metrics,description,created_at"
+    /// X does not charge extra for these fields. It sends `name` without being asked.
+    static let profileFields: String = Set(
+        ProfileField.allCases.flatMap { $0.places(on: .x) }.map { $0.prefix { $0 != "." } }
+    ).subtracting(["name"]).sorted().joined(separator: ",")
 
     /// Whether results tell who follows the token's owner and whom the owner follows. A cluster must not learn that.
     nonisolated let tellsTies: Bool

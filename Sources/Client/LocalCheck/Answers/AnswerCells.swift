@@ -50,7 +50,7 @@ extension AnswerCells {
             case .joinedAt: if answered.joinedAt == .asWritten { kept = lasting.joinedAt }
             case .leftAt: if answered.leftAt == .asWritten { kept = lasting.leftAt }
             case .currentName, .verdict, .canWrite, .why, .via, .followsYou, .youFollow, .followings, .followers,
-                .displayName, .bio, .groups, .followersCount, .followingsCount, .postsCount, .createdAt:
+                .groups, .profile:
                 break
             }
             guard let kept else { continue }
@@ -59,10 +59,15 @@ extension AnswerCells {
         }
         var written: [Cell?] = row.table.replacements(cells)
         for place in unchanged { written[place] = nil }
-        let isWanted: Bool = filter.keeps(answered) || filter.dropsAsMarked(answered)
+        // Marks and ticks count for the whole row, so they are applied when its columns of accounts come together.
+        let choice: Choice =
+            switch filter.omission(of: answered) {
+            case nil, .marked, .contacted, .contactedElsewhere: .wanted
+            case .doubtful: .doubtful
+            case .otherAnswer: .unwanted
+            }
         self.init(
-            cells: written, choice: isWanted ? .wanted : filter.dropsAsDoubtful(answered) ? .doubtful : .unwanted,
-            isMarked: filter.leavesRowsOut && answered.flags.contains(.doNotContact),
+            cells: written, choice: choice, isMarked: filter.reasonNotToWrite(to: answered) == .marked,
             hidesProfile: answered.answer?.isAbsent == true, account: answered.answer?.user.accountID)
     }
 

@@ -192,8 +192,7 @@ struct CheckOutput: Sendable {
     /// Whether the options keep a row with this answer.
     func keeps(_ row: InputRow, with answered: AnswerRow) -> Bool {
         guard plan.filter.keeps(answered), !exclusions.cover(answered.answer) else { return false }
-        guard plan.filter.notContacted else { return true }
-        return !answered.flags.contains(.doNotContact) && !contacted.cover(row, as: answered.answer)
+        return !plan.filter.notContacted || !contacted.cover(row, as: answered.answer)
     }
 
     func write(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws -> Omissions {
@@ -205,7 +204,8 @@ struct CheckOutput: Sendable {
             let shown: [AnswerRow] = answers.filter { !exclusions.cover($0.answer) }
             try await write(Array(ReadableAnswers(to: plan.source).text(of: shown.filter(plan.filter.keeps)).utf8))
             return Omissions(
-                doubtful: shown.count(where: plan.filter.dropsAsDoubtful), excepted: answers.count - shown.count)
+                doubtful: shown.count { plan.filter.omission(of: $0) == .doubtful },
+                excepted: answers.count - shown.count)
         }
         if let format { return try await writeNewTable(format, answer: answer, to: write) }
         return try await writeCopy(answer: answer, to: write)

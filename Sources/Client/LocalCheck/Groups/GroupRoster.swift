@@ -95,11 +95,14 @@ extension AccountProfile: PackedRecord {
     @usableFromInline
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         var profile = AccountProfile()
-        for text in [\Self.displayName, \.bio] { profile[keyPath: text] = try coder.next { $0[keyPath: text] } }
-        for count in [\Self.followersCount, \.followingsCount, \.postsCount] {
-            profile[keyPath: count] = try coder.next { $0[keyPath: count] }
+        for field in ProfileField.allCases {
+            switch property(of: field) {
+            case .text(let path): profile[keyPath: path] = try coder.next { $0[keyPath: path] }
+            case .count(let path): profile[keyPath: path] = try coder.next { $0[keyPath: path] }
+            case .time(let path):
+                profile[keyPath: path] = try coder.next { $0[keyPath: path].map(Timestamp.init) }?.date
+            }
         }
-        profile.createdAt = try coder.next { $0.createdAt.map(Timestamp.init) }?.date
         return profile
     }
 }

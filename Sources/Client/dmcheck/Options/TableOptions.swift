@@ -36,7 +36,7 @@ struct DatasetSource: ParsableArguments {
                 "What to find out: dm, followings, followers; separated by commas.", valueName: "questions"))
         var ask: String = Question.dm.rawValue
 
-        @Flag(help: "Add displayName, bio, followersCount, followingsCount, postsCount and createdAt.")
+        @Flag(help: "Add \(ProfileField.names).")
         var details: Bool = false
     }
 

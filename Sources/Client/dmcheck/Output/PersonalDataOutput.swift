@@ -1,6 +1,8 @@
 import CheckClient
 import CommandIO
 
+import enum Values.ProfileField
+
 /// Writes what `users show --all` shows. The ties of others and the follows come last and page by page, because there may be millions.
 struct PersonalDataOutput {
     private typealias Fact = (String, String)
@@ -85,13 +87,8 @@ struct PersonalDataOutput {
     }
 
     private static func facts(of profile: AccountProfile) -> [Fact] {
-        let fields: [(String, String?)] = [
-            ("displayName", profile.displayName), ("bio", profile.bio),
-            ("followersCount", profile.followersCount.map(String.init)),
-            ("followingsCount", profile.followingsCount.map(String.init)),
-            ("postsCount", profile.postsCount.map(String.init)), ("createdAt", profile.createdAt.map(Wording.time)),
-        ]
-        return [("profile", "")] + fields.compactMap { name, value in value.map { ("  \(name)", $0) } }
+        [("profile", "")]
+            + ProfileField.allCases.compactMap { field in profile.text(of: field).map { ("  \(field.rawValue)", $0) } }
     }
 
     private static func facts(of row: PersonalData.Row) -> [Fact] {

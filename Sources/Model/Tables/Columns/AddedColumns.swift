@@ -82,10 +82,12 @@ struct AddedColumns {
         answer.followings = count(.followings, record)
         answer.followers = count(.followers, record)
         answer.details = positions[.bio].map { _ in
-            AnswerColumn.details.map { column in
-                column == .createdAt
-                    ? date(column, record)
-                    : column == .displayName || column == .bio ? cell(column, record) : count(column, record) ?? ""
+            ProfileField.allCases.map { field in
+                switch field.kind {
+                case .text: cell(.profile(field), record)
+                case .count: count(.profile(field), record) ?? ""
+                case .time: date(.profile(field), record)
+                }
             }
         }
         if AnswerColumn.reach.contains(where: { positions[$0] != nil }) {

@@ -42,7 +42,7 @@ struct AnswerSearch {
             hasValues(.canWrite) || hasValues(.why) || AnswerColumn.reach.allSatisfy { found[$0] != nil }
         let hasVerdicts: Bool =
             hasSenders || hasValues(.verdict) || found[.previousVerdict] != nil || isAmongAnswers(.verdict)
-        let hasDetails: Bool = AnswerColumn.details.allSatisfy(followsOwnColumns)
+        let hasDetails: Bool = ProfileField.original.allSatisfy { followsOwnColumns(.profile($0)) }
         return found.filter { column, position in
             let isPrefixed: Bool = header[position].foldedHeading != column.rawValue.lowercased()
             switch column {
@@ -54,7 +54,10 @@ struct AnswerSearch {
             case .canWrite, .why, .via, .followsYou, .youFollow:
                 return isPrefixed || (hasSenders || isAmongAnswers(column)) && fits(column)
             case .followings, .followers: return isPrefixed || isInPlaceOfCounts(column)
-            case .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt: return hasDetails
+            case .profile(let field):
+                // An older table lacks a later field, so its owner may have added a column of that name.
+                return hasDetails
+                    && (ProfileField.original.contains(field) || isPrefixed || followsPreviousField(field))
             case .groups: return true
             case .joinedAt, .leftAt:
                 // A list of members may have had such a column before its first check, but hardly with milliseconds.
@@ -90,6 +93,12 @@ struct AnswerSearch {
 
     private func isAmongAnswers(_ column: AnswerColumn) -> Bool {
         followsOwnColumns(column) && [.checkedAt, .flags].contains { found[$0] ?? 0 > found[column] ?? 0 }
+    }
+
+    private func followsPreviousField(_ field: ProfileField) -> Bool {
+        let previous: ProfileField? = ProfileField.allCases.prefix { $0 != field }.last
+        return isExact(.profile(field)) && fits(.profile(field))
+            && found[.profile(field)] == previous.flatMap { found[.profile($0)] }.map { $0 + 1 }
     }
 
     /// The owner's own counts of followers look the same, so only the neighbours tell.
@@ -144,10 +153,16 @@ struct AnswerSearch {
             }
         case .accountID: return isOnPlatformOfRow(AccountID(cell)?.platform) || RoundedID(cell) != nil
         case .currentName: return ScreenName(cell) != nil
-        case .checkedAt, .changedAt, .joinedAt, .leftAt, .createdAt: return CellDate(cell) != .unreadable
+        case .checkedAt, .changedAt, .joinedAt, .leftAt: return CellDate(cell) != .unreadable
         case .flags: return !FlagCell(cell).known.isEmpty
-        case .followings, .followers, .followersCount, .followingsCount, .postsCount: return cell.isDigits
-        case .displayName, .bio, .groups: return true
+        case .followings, .followers: return cell.isDigits
+        case .groups: return true
+        case .profile(let field):
+            switch field.kind {
+            case .text: return true
+            case .count: return cell.isDigits
+            case .time: return CellDate(cell) != .unreadable
+            }
         }
     }
 }

@@ -5,10 +5,15 @@ import Values
 struct SheetEditor: RowEditor {
     static let unusual = TableError("its sheet is written in an unusual way; open the workbook and save it again")
     /// The widths of new columns, in characters.
-    private static let widths: [AnswerColumn: Int] = [
-        .accountID: 34, .currentName: 28, .via: 28, .checkedAt: 25, .changedAt: 25, .displayName: 28, .bio: 50,
-        .groups: 50, .createdAt: 25,
-    ]
+    private static let widths: [AnswerColumn: Int] = ProfileField.allCases.reduce(
+        into: [.accountID: 34, .currentName: 28, .via: 28, .checkedAt: 25, .changedAt: 25, .groups: 50]
+    ) { widths, field in
+        switch field.kind {
+        case .text(let bytes): widths[.profile(field)] = bytes > 1000 ? 50 : 28
+        case .count: break
+        case .time: widths[.profile(field)] = 25
+        }
+    }
     private static let usualWidth: Int = 16
 
     private let placement: Placement

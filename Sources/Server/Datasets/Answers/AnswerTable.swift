@@ -226,13 +226,9 @@ package struct AnswerTable: Sendable {
             case .changedAt: Cell(change.at?.text ?? "")
             case .previousVerdict: Cell(change.from?.name ?? "")
             case .flags: Cell(row.flags.text)
-            case .displayName: Cell(profile?.displayName ?? "")
-            case .bio: Cell(profile?.bio ?? "")
+            case .profile(let field):
+                profile?.text(of: field).map { Cell($0, kind: field.kind == .count ? .number : .text) } ?? Cell("")
             case .groups: Cell(row.groups)
-            case .followersCount: cell(profile?.followersCount)
-            case .followingsCount: cell(profile?.followingsCount)
-            case .postsCount: cell(profile?.postsCount)
-            case .createdAt: Cell(profile?.createdAt.map { Timestamp($0).text } ?? "")
             case .joinedAt: Cell(row.joinedAt?.time?.text ?? "")
             case .leftAt: Cell(row.leftAt?.time?.text ?? "")
             }

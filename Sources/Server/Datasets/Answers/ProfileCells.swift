@@ -8,12 +8,7 @@ import Values
 extension AccountProfile {
     /// Reads the member `profile` of a result. A wrong field is left out, so that no bio can cost a verdict.
     package init(_ json: ParsedJSON) {
-        self.init()
-        (displayName, bio) = (json["displayName"]?.string, json["bio"]?.string)
-        followersCount = json["followersCount"]?.number?.integer
-        followingsCount = json["followingsCount"]?.number?.integer
-        postsCount = json["postsCount"]?.number?.integer
-        createdAt = json["createdAt"]?.string.flatMap(JSONCoding.moment)
+        self.init(text: { json.member($0.rawValue)?.string }, count: { json.member($0.rawValue)?.number?.integer })
     }
 
     /// The text that a shard keeps: the JSON of the model. That is a stored format.
@@ -29,12 +24,7 @@ extension AccountProfile {
     /// Reads the cells of an earlier answer table; `nil` if all are empty.
     package init?(cells: [String]) {
         guard cells.contains(where: { !$0.isEmpty }) else { return nil }
-        let text = Dictionary(uniqueKeysWithValues: zip(AnswerColumn.details, cells))
-        self.init()
-        (displayName, bio) = (text[.displayName], text[.bio])
-        followersCount = text[.followersCount].flatMap { Int($0) }
-        followingsCount = text[.followingsCount].flatMap { Int($0) }
-        postsCount = text[.postsCount].flatMap { Int($0) }
-        createdAt = text[.createdAt].flatMap(JSONCoding.moment)
+        let text = Dictionary(uniqueKeysWithValues: zip(ProfileField.allCases, cells))
+        self.init(text: { text[$0] }, count: { text[$0].flatMap { Int($0) } })
     }
 }

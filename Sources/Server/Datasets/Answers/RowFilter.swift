@@ -5,7 +5,9 @@ import ShardMessages
 import Tables
 import Values
 
-/// Which rows of an answer table are wanted.
+/// Which rows of an answer table are wanted, and who is left out of a list to write to.
+///
+/// This is the one place that has that rule. Exports, the console's views and `check` all ask it.
 package struct RowFilter: Sendable {
     /// The value of `only`. A row is kept if it has any of these answers, and any of these flags.
     package struct Answers: Sendable {
@@ -36,40 +38,74 @@ package struct RowFilter: Sendable {
         package var asksForAnswers: Bool { canWrite || !verdicts.isEmpty }
 
         /// Judges the row as if it were not marked `doNotContact`.
-        fileprivate func match(_ row: AnswerRow) -> Bool {
-            let hasAnswer: Bool =
-                verdicts.contains { $0 == row.answer?.verdict } || canWrite && row.platformReach.canWrite == true
-            return (hasAnswer || !asksForAnswers) && (flags.isEmpty || !flags.isDisjoint(with: row.flags))
+        fileprivate func match(_ row: RowSummary) -> Bool {
+            let hasAnswer: Bool = verdicts.contains { $0 == row.verdict } || canWrite && row.canWrite == true
+            return (hasAnswer || !asksForAnswers) && (flags.isEmpty || flags.contains(where: row.has))
         }
     }
 
     /// Why a row is left out.
-    enum Omission { case otherAnswer, marked, doubtful, contacted, contactedElsewhere }
+    package enum Omission { case otherAnswer, marked, doubtful, contacted, contactedElsewhere }
 
     /// The verdicts that `only` may name.
     package static let verdicts: [Verdict] = Service.Schema.verdict.verdicts
 
     package var only: Answers?
-    package var changedSince: Timestamp?
+    /// Both are compared with the dates as they are shown, because one that an uploaded table states has no era.
+    package var changedSince: Timestamp?, leftSince: Timestamp?
+    /// A row must have all of these.
+    package var flags: Set<AnswerFlag> = []
     /// A part of an own cell, in lower case.
     package var text: String?
+    /// Keeps only the rows that the organiser can write to.
+    package var reachable: Bool = false
     /// Leaves out those who are ticked in any dataset, or marked.
     package var notContacted: Bool = false
+    /// Keeps only those whom `notContacted` leaves out.
+    package var contacted: Bool = false
 
     package init(only: Answers? = nil) { self.only = only }
 
-    package func keeps(_ row: AnswerRow) -> Bool { omission(of: row) == nil }
+    // MARK: The rule
+
+    /// Whether the rows are people to write to.
+    var isWorkList: Bool { only != nil || reachable }
 
     /// The first reason that applies; `nil` if the row is kept.
-    func omission(of row: AnswerRow) -> Omission? {
-        guard leavesRowsOut else { return nil }
-        guard matches(row) else { return .otherAnswer }
-        if only != nil, row.flags.contains(.doNotContact) { return .marked }
-        if notContacted, row.contact.isMarked { return .marked }
-        if only != nil, row.flags.contains(.doubtful) { return .doubtful }
+    func omission(of row: RowSummary) -> Omission? { matches(row) ? reasonNotToWrite(to: row) : .otherAnswer }
+
+    /// Why the row is left out whatever its answer is. A doubtful one may be about a stranger, so it stays only on request.
+    func reasonNotToWrite(to row: RowSummary) -> Omission? {
+        if isWorkList || notContacted, row.has(.doNotContact) { return .marked }
+        if isWorkList, row.has(.doubtful), !flags.contains(.doubtful) { return .doubtful }
         guard notContacted else { return nil }
-        return row.contact.note.contactedAt != nil ? .contacted : row.contact.flags.isEmpty ? nil : .contactedElsewhere
+        return row.isContacted ? .contacted : row.has(.contactedElsewhere) ? .contactedElsewhere : nil
     }
+
+    private func matches(_ row: RowSummary) -> Bool {
+        if let only, !only.match(row) { return false }
+        if reachable, !row.isReachable { return false }
+        if contacted, !row.isContacted, !row.has(.contactedElsewhere), !row.has(.doNotContact) { return false }
+        if let changedSince, row.changedAt.map({ $0 < changedSince.onCalendar }) ?? true { return false }
+        if let leftSince, row.leftAt.map({ $0 <= leftSince.onCalendar }) ?? true { return false }
+        return flags.isEmpty || flags.allSatisfy(row.has)
+    }
+
+    // MARK: For whole rows
+
+    package func omission(of row: AnswerRow) -> Omission? {
+        guard leavesRowsOut else { return nil }
+        if let text, !text.isEmpty, !row.ownCells.contains(where: { $0.text.lowercased().contains(text) }) {
+            return .otherAnswer
+        }
+        return omission(of: RowSummary(row))
+    }
+
+    package func reasonNotToWrite(to row: AnswerRow) -> Omission? {
+        leavesRowsOut ? reasonNotToWrite(to: RowSummary(row)) : nil
+    }
+
+    package func keeps(_ row: AnswerRow) -> Bool { omission(of: row) == nil }
 
     /// The row as the filtered table shows it; `nil` if it is left out.
     package func shown(_ row: AnswerRow) -> AnswerRow? {
@@ -77,33 +113,22 @@ package struct RowFilter: Sendable {
         return keeps(shown) ? shown : nil
     }
 
-    /// Whether `only` leaves out a row that has a wanted answer, because that answer may be about a stranger.
-    package func dropsAsDoubtful(_ row: AnswerRow) -> Bool {
-        only != nil && row.flags.contains(.doubtful) && matches(row)
-    }
-
-    /// Whether `only` leaves out a row that has a wanted answer, because it is marked `doNotContact`.
-    package func dropsAsMarked(_ row: AnswerRow) -> Bool {
-        only != nil && row.flags.contains(.doNotContact) && matches(row)
-    }
-
-    private func matches(_ row: AnswerRow) -> Bool {
-        guard only?.match(row) != false else { return false }
-        // Dates are compared as they are shown, because one that an uploaded table states has no era.
-        if let since = changedSince?.onCalendar, row.lastChange.at.map({ $0.onCalendar < since }) ?? true {
-            return false
-        }
-        guard let text, !text.isEmpty else { return true }
-        return row.ownCells.contains { $0.text.lowercased().contains(text) }
-    }
+    // MARK: What it needs
 
     package var needsVerdicts: Bool { only?.asksForAnswers == true || changedSince != nil }
-    package var leavesRowsOut: Bool { only != nil || changedSince != nil || notContacted || text?.isEmpty == false }
+
+    package var leavesRowsOut: Bool {
+        isWorkList || notContacted || contacted || changedSince != nil || leftSince != nil || !flags.isEmpty
+            || text?.isEmpty == false
+    }
 
     /// Refuses a filter by a column that the dataset lacks, because an empty table would look like an answer.
     package func requireColumns(in record: DatasetRecord) throws(Refusal) {
         if needsVerdicts, !record.questions.contains(.dm) {
             throw .conflict("this filter needs verdicts, and the dataset does not ask dm; leave the filter out")
+        }
+        if reachable, !record.questions.contains(.dm) {
+            throw .conflict("a work list needs verdicts, and the dataset does not ask dm")
         }
         if only?.canWrite == true, !record.hasSenders {
             throw .conflict(

@@ -8,42 +8,13 @@ import Values
 
 /// A dataset's answer table in a temporary database. Going through it is far faster than asking the shards again.
 package actor AnswerCopy {
-    /// The conditions that the database can test.
-    package struct Conditions: Sendable {
-        package var only: RowFilter.Answers?
-        package var flags: Set<AnswerFlag> = []
-        /// Both are compared with the dates as they are shown, as in ``RowFilter``.
-        package var changedSince: Timestamp?
-        package var leftSince: Timestamp?
-        /// The texts that must all occur. Letter case does not count. A profile's address also finds that account's rows.
-        package var texts: [String] = []
-
-        package init() {}
-
-        /// The words of a search. What stands between quotation marks is one phrase, and the last of them may be missing.
-        package static func texts(inSearch search: String) -> [String] {
-            let parts: [Substring] = search.split(omittingEmptySubsequences: false) { "\"“”„".contains($0) }
-            return parts.enumerated().flatMap { index, part -> [String] in
-                let words: [Substring] = part.split(whereSeparator: \.isWhitespace)
-                // Most cells have a name without its @.
-                return index.isMultiple(of: 2)
-                    ? words.map { String($0.count > 1 ? $0.trimmingPrefix("@") : $0) } : [words.joined(separator: " ")]
-            }.filter { !$0.isEmpty }
-        }
-    }
-
     struct Row: Sendable {
         /// Its place in the copy, from 0.
         let number: Int
-        let verdict: Values.Verdict?
+        let summary: RowSummary
+        /// Its answer in the column `canWrite`.
         let canWrite: Bool?
-        /// See ``AnswerRow/isReachable``.
-        let isReachable: Bool
-        let isContacted: Bool
-        fileprivate let mask: Int
         let cells: JoinedCells
-
-        func has(_ flag: AnswerFlag) -> Bool { mask & AnswerCopy.bits[flag, default: 0] != 0 }
     }
 
     /// A row as it is shown.
@@ -55,14 +26,12 @@ package actor AnswerCopy {
         let look: RowLook?
     }
 
-    fileprivate static let bits: [AnswerFlag: Int] = Dictionary(
-        uniqueKeysWithValues: AnswerFlag.allCases.enumerated().map { ($1, 1 << $0) })
     /// A column with more distinct values than this gets no filter menu.
     private static let choicesPerColumn: Int = 50
     private static let longestChoice: Int = 200
     private static let rowsAtOnce: Int = 1000
     /// The added columns in which a search looks, besides the note.
-    private static let searched: Set<AnswerColumn> = [.currentName, .displayName, .bio]
+    private static let searched: Set<AnswerColumn> = Set([.currentName] + ProfileField.texts.map(AnswerColumn.profile))
 
     package let table: AnswerTable
     /// The headings, each made unique.
@@ -117,13 +86,12 @@ package actor AnswerCopy {
             if isFull { values[column] = nil } else { values[column]?.insert(cells[column].text) }
         }
         for flag in row.flags { flags[flag.rawValue, default: 0] += 1 }
+        let summary = RowSummary(row)
         try sql.run(
             "REPLACE INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", place, number,
-            row.answer?.user.accountID?.text, Int(row.answer?.verdict?.rawValue ?? 0), Self.mask(of: row.flags),
-            row.lastChange.at?.onCalendar.milliseconds, row.leftAt?.time?.onCalendar.milliseconds,
-            row.platformReach.canWrite,
-            row.isReachable, row.contact.note.contactedAt != nil, row.accountName, look?.encoded(),
-            JoinedCells(cells).bytes)
+            row.answer?.user.accountID?.text, Int(summary.verdict?.rawValue ?? 0), summary.flagBits,
+            summary.changedAt?.milliseconds, summary.leftAt?.milliseconds, summary.canWrite, summary.isReachable,
+            summary.isContacted, row.accountName, look?.encoded(), JoinedCells(cells).bytes)
     }
 
     // MARK: Ticks, notes and marks
@@ -140,10 +108,11 @@ package actor AnswerCopy {
     /// Replaces the rows whose contacts have changed up to a version, unless another caller has got further already.
     func replace(_ rows: [DatasetRows.Row], at places: [Int: Int], upTo version: Int) throws {
         guard version > contactsVersion else { return }
+        try setWanted([])
         for (number, row) in rows {
             guard let place = places[number] else { continue }
-            let before: Int = try sql.value("SELECT flags FROM answers WHERE number = ?", place) ?? 0
-            for (flag, bit) in Self.bits where before & bit != 0 { flags[flag.rawValue, default: 0] -= 1 }
+            let before: RowSummary? = try read(place..<place + 1).first?.summary
+            for flag in AnswerFlag.allCases where before?.has(flag) == true { flags[flag.rawValue, default: 0] -= 1 }
             try store(row, numbered: number, at: place)
             if place < searchableRows { try makeSearchable(place..<place + 1) }
         }
@@ -166,45 +135,45 @@ package actor AnswerCopy {
         }
     }
 
-    /// Passes the rows that meet the conditions to `each`, in their order. Other tasks get their turn in between.
-    nonisolated func scan(_ conditions: Conditions, each: ([Row]) async throws -> Void) async throws {
+    /// Passes the rows that have all these texts to `each`, in their order. Other tasks get their turn in between.
+    nonisolated func scan(having texts: [String], each: ([Row]) async throws -> Void) async throws {
         for first in stride(from: 0, to: await count, by: Self.rowsAtOnce) {
             try Task.checkCancellation()
-            try await each(rows(from: first, conditions))
+            try await each(rows(from: first, having: texts))
         }
     }
 
-    private func rows(from first: Int, _ conditions: Conditions) throws -> [Row] {
+    private func rows(from first: Int, having texts: [String]) throws -> [Row] {
         let end: Int = min(count, first + Self.rowsAtOnce)
-        if !conditions.texts.isEmpty, searchableRows < end {
+        if !texts.isEmpty, searchableRows < end {
             try makeSearchable(searchableRows..<end)
             searchableRows = end
         }
-        try setWanted(conditions.texts.map { ($0.lowercasedUTF8, AccountCell.account(in: $0)?.folded) })
-        let only: RowFilter.Answers? = conditions.only
-        let verdicts: Int = only?.verdicts.reduce(0) { $0 | 1 << Int($1.rawValue) } ?? 0
-        return try sql.all(
+        try setWanted(texts.map { ($0.lowercasedUTF8, AccountCell.account(in: $0)?.folded) })
+        return try read(first..<end)
+    }
+
+    /// The rows at these places that have every text of the table `wanted`.
+    private func read(_ places: Range<Int>) throws -> [Row] {
+        try sql.all(
             """
-            SELECT number, verdict, flags, canWrite, contacted, cells, reachable FROM answers
-                WHERE number >= ?1 AND number < ?2
-                AND ((1 << verdict) & ?3 OR ?4 AND canWrite) AND (?5 = 0 OR flags & ?5) AND flags & ?6 = ?6
-                AND (?7 IS NULL OR changed >= ?7) AND (?8 IS NULL OR leftAt > ?8)
+            SELECT number, verdict, canWrite, reachable, contacted, changed, leftAt, flags, cells FROM answers
+                WHERE number >= ? AND number < ?
                 AND NOT EXISTS(SELECT 1 FROM wanted CROSS JOIN searched
                     WHERE searched.number = answers.number AND NOT instr(words, text)
                         AND (wanted.account IN (answers.account, 'id:' || id)) IS NOT 1)
-            """, first, end, only?.asksForAnswers == true ? verdicts : -1, only?.canWrite == true,
-            Self.mask(of: only?.flags ?? []), Self.mask(of: conditions.flags),
-            conditions.changedSince?.onCalendar.milliseconds,
-            conditions.leftSince?.onCalendar.milliseconds
+            """, places.lowerBound, places.upperBound
         ) { found in
-            let mask: Int = try found[2]
-            let isMarked: Bool = mask & Self.bits[.doNotContact, default: 0] != 0
+            let summary = try RowSummary(
+                verdict: Values.Verdict(rawValue: UInt8(found[1] as Int)), canWrite: found[2], isReachable: found[3],
+                isContacted: found[4], changedAt: (found[5] as Int64?).map { Timestamp(milliseconds: $0) },
+                leftAt: (found[6] as Int64?).map { Timestamp(milliseconds: $0) }, flagBits: found[7])
             // Without senders there is no answer `canWrite` that a mark could change.
-            let canWrite: Bool? = try Reach.canWrite(byPlatform: found[3] as Bool?, isMarked: isMarked && hasSenders)
+            let isMarked: Bool = hasSenders && summary.has(.doNotContact)
             return try Row(
-                number: found[0], verdict: Values.Verdict(rawValue: UInt8(found[1] as Int)),
-                canWrite: canWrite, isReachable: found[6], isContacted: found[4], mask: mask,
-                cells: JoinedCells(bytes: found[5]))
+                number: found[0], summary: summary,
+                canWrite: Reach.canWrite(byPlatform: summary.canWrite, isMarked: isMarked),
+                cells: JoinedCells(bytes: found[8]))
         }
     }
 
@@ -237,8 +206,6 @@ package actor AnswerCopy {
             }
         }
     }
-
-    private static func mask(of flags: Set<AnswerFlag>) -> Int { flags.reduce(0) { $0 | bits[$1, default: 0] } }
 }
 
 extension String {

@@ -8,38 +8,19 @@ import Values
 
 /// A filtered and sorted view of an answer table. Its memory use does not grow with the table.
 package struct AnswerView: Sendable {
-    /// A choice of rows by whether they can be written to, and have been.
-    package struct Selection: Sendable {
-        /// Keeps the rows that the organiser can write to.
-        package var isReachable: Bool = false
-        /// Leaves out those who are ticked in any dataset, or marked.
-        package var notContacted: Bool = false
-        /// Keeps only those who are ticked in any dataset, or marked.
-        package var contacted: Bool = false
-
-        fileprivate static let worklist = Selection(isReachable: true, notContacted: true)
-
-        fileprivate func includes(_ row: AnswerCopy.Row) -> Bool {
-            if isReachable, !row.isReachable { return false }
-            return !contacted || row.isContacted || row.has(.contactedElsewhere) || row.has(.doNotContact)
-        }
-    }
-
     package let copy: AnswerCopy
-    package var conditions = AnswerCopy.Conditions()
+    package var filter: RowFilter = RowFilter()
+    /// The texts that must all occur. Letter case does not count. A profile's address also finds that account's rows.
+    package var texts: [String] = []
     /// The text that a row must have in these columns.
     package var cells: [Int: String] = [:]
     /// The name that a row must have in its cell `via`.
     package var sender: String?
     /// The title that a row must have in its cell `groups`.
     package var groupTitle: String?
-    package var selection: Selection = Selection()
     package var sortColumn: Int?
     package var isDescending: Bool = false
     package var groupColumn: Int?
-
-    /// Why a row that matches is left out all the same.
-    private enum Omission { case marked, doubtful, contacted, contactedElsewhere }
 
     private let viaColumn: Int?, titlesColumn: Int?
 
@@ -53,8 +34,16 @@ package struct AnswerView: Sendable {
         titlesColumn = position(of: .groups)
     }
 
-    /// Whether the view is a list of people to write to, which leaves out the marked and the doubtful.
-    private func isWorkList(_ selection: Selection) -> Bool { conditions.only != nil || selection.isReachable }
+    /// The words of a search. What stands between quotation marks is one phrase, and the last of them may be missing.
+    package static func texts(inSearch search: String) -> [String] {
+        let parts: [Substring] = search.split(omittingEmptySubsequences: false) { "\"“”„".contains($0) }
+        return parts.enumerated().flatMap { index, part -> [String] in
+            let words: [Substring] = part.split(whereSeparator: \.isWhitespace)
+            // Most cells have a name without its @.
+            return index.isMultiple(of: 2)
+                ? words.map { String($0.count > 1 ? $0.trimmingPrefix("@") : $0) } : [words.joined(separator: " ")]
+        }.filter { !$0.isEmpty }
+    }
 
     /// How many matching rows do not sort after the row with this number; 0 if that row is gone.
     ///
@@ -63,8 +52,8 @@ package struct AnswerView: Sendable {
         guard let last = try await copy.find(row: number) else { return 0 }
         let lastKey: [UInt8] = key(of: last.cells)
         var position: Int = 0
-        try await copy.scan(conditions) { rows in
-            for row in rows where matches(row) && shows(row, in: selection) {
+        try await copy.scan(having: texts) { rows in
+            for row in rows where shows(row) {
                 let own: [UInt8] = key(of: row.cells)
                 let isPassed: Bool = own == lastKey ? row.number <= last.place : own.lexicographicallyPrecedes(lastKey)
                 if isPassed { position += 1 }
@@ -78,16 +67,16 @@ package struct AnswerView: Sendable {
         let order = try RowOrder(keeping: positions.upperBound, in: scratchFolder)
         var view = DatasetView(headingsOf: copy.table)
         var groups = Groups()
-        var omitted: [Omission: Int] = [:]
+        var omitted = ExportCounts()
         var byContact = DatasetView.ByContact()
-        try await copy.scan(conditions) { rows in
+        let (worklist, contacted, all) = (tab(isWorkList: true), tab(contacted: true), tab())
+        try await copy.scan(having: texts) { rows in
             for row in rows where matches(row) {
-                if shows(row, in: .worklist) { byContact.worklist += 1 }
-                if shows(row, in: Selection(contacted: true)) { byContact.contacted += 1 }
-                if shows(row, in: Selection()) { byContact.all += 1 }
-                guard selection.includes(row) else { continue }
-                if let omission = omission(of: row, in: selection) {
-                    omitted[omission, default: 0] += 1
+                if worklist.omission(of: row.summary) == nil { byContact.worklist += 1 }
+                if contacted.omission(of: row.summary) == nil { byContact.contacted += 1 }
+                if all.omission(of: row.summary) == nil { byContact.all += 1 }
+                if let omission = filter.omission(of: row.summary) {
+                    omitted.count(omission)
                     continue
                 }
                 view.matching += 1
@@ -110,12 +99,7 @@ package struct AnswerView: Sendable {
         (view.total, view.flags, view.choices) = await (copy.count, copy.flags, copy.choices)
         view.groups = groups.largest
         view.byContact = byContact
-        guard isWorkList(selection) || selection.notContacted else { return view }
-        view.leftOut = .with {
-            $0.doNotContact = omitted[.marked] ?? 0
-            $0.contacted = omitted[.contacted] ?? 0
-            $0.contactedElsewhere = omitted[.contactedElsewhere] ?? 0
-        }
+        if filter.isWorkList || filter.notContacted { view.leftOut = omitted.leftOut }
         return view
     }
 
@@ -124,10 +108,8 @@ package struct AnswerView: Sendable {
         async throws
     {
         let order = try RowOrder(keeping: .max, in: scratchFolder)
-        try await copy.scan(conditions) { rows in
-            for row in rows where matches(row) && shows(row, in: selection) {
-                try order.add(key(of: row.cells), number: row.number)
-            }
+        try await copy.scan(having: texts) { rows in
+            for row in rows where shows(row) { try order.add(key(of: row.cells), number: row.number) }
         }
         let writer = try TableWriter(format, headings: copy.table.headings, scratchFolder: scratchFolder)
         while case let numbers = try order.next(500), !numbers.isEmpty {
@@ -146,16 +128,13 @@ package struct AnswerView: Sendable {
         return cells.isEmpty || cells.allSatisfy { row.cells[$0.key] == $0.value }
     }
 
-    private func shows(_ row: AnswerCopy.Row, in selection: Selection) -> Bool {
-        selection.includes(row) && omission(of: row, in: selection) == nil
-    }
+    private func shows(_ row: AnswerCopy.Row) -> Bool { filter.omission(of: row.summary) == nil && matches(row) }
 
-    private func omission(of row: AnswerCopy.Row, in selection: Selection) -> Omission? {
-        guard isWorkList(selection) || selection.notContacted else { return nil }
-        if row.has(.doNotContact) { return .marked }
-        if isWorkList(selection), row.has(.doubtful), !conditions.flags.contains(.doubtful) { return .doubtful }
-        guard selection.notContacted else { return nil }
-        return row.isContacted ? .contacted : row.has(.contactedElsewhere) ? .contactedElsewhere : nil
+    /// The filter of one of the console's tabs, which differ only in whom they show of the matching rows.
+    private func tab(isWorkList: Bool = false, contacted: Bool = false) -> RowFilter {
+        var tab: RowFilter = filter
+        (tab.reachable, tab.notContacted, tab.contacted) = (isWorkList, isWorkList, contacted)
+        return tab
     }
 
     private func key(of cells: JoinedCells) -> [UInt8] {
@@ -171,7 +150,12 @@ extension DatasetView {
     }
 
     /// A view without counts. It has the rows with these numbers, in that order, as the shards have them now.
-    package init(rows numbers: [Int], of record: DatasetRecord, with access: DatasetAccess) async throws {
+    ///
+    /// - Parameter filter: leaves out those who must not be written to, since a copy may lack the last ticks and marks.
+    package init(
+        rows numbers: [Int], of record: DatasetRecord, respecting filter: RowFilter = RowFilter(),
+        with access: DatasetAccess
+    ) async throws {
         let table = AnswerTable(of: record)
         self.init(headingsOf: table)
         accountColumn = headings[record.accountColumn]
@@ -179,7 +163,7 @@ extension DatasetView {
         let read: [DatasetRows.Row] = try await reader.rows(numbered: numbers)
         let found = Dictionary(uniqueKeysWithValues: read.map { ($0.number, $0.row) })
         rows = numbers.compactMap { number in
-            guard let row = found[number]?.withMergedValues else { return nil }
+            guard let row = found[number]?.withMergedValues, filter.reasonNotToWrite(to: row) == nil else { return nil }
             var shown = Row()
             shown.number = number
             shown.cells = table.cells(of: row).map(\.text)
@@ -270,7 +254,7 @@ private struct Groups {
         let hasRoom: Bool =
             value.utf8.count <= Self.longestValue && (counts.count < Self.counted || counts[value] != nil)
         let key: String? = hasRoom ? value : nil
-        counts[key, default: Array(repeating: 0, count: 16)][Int(row.verdict?.rawValue ?? 0)] += 1
+        counts[key, default: Array(repeating: 0, count: 16)][Int(row.summary.verdict?.rawValue ?? 0)] += 1
         if row.canWrite != nil { byCanWrite[key, default: Dataset.ByCanWrite()].count(row.canWrite) }
     }
 

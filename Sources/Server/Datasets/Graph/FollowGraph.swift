@@ -205,7 +205,7 @@ package struct FollowGraph: Sendable {
             all.append(.init(AnswerTable.heading("inDataset", beside: own), kind: .flag))
             all += own.indices.map { .init(own[$0], kind: $0 == dataset.accountColumn ? .text : kinds[$0] ?? .text) }
             all += details.map { column in
-                let isCount: Bool = [.followersCount, .followingsCount, .postsCount].contains(column)
+                let isCount: Bool = if case .profile(let field) = column { field.kind == .count } else { false }
                 return .init(AnswerTable.heading(column.rawValue, beside: own), kind: isCount ? .integer : .text)
             }
         }

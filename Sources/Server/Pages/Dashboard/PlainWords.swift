@@ -24,7 +24,7 @@ package enum PlainWords {
         return name
     }
 
-    static func verdict(_ name: String) -> String {
+    package static func verdict(_ name: String) -> String {
         switch Verdict(name: name) {
         case .dm: "Accepts messages"
         case .nonDM: "Does not accept"

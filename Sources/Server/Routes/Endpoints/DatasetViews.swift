@@ -38,7 +38,7 @@ extension Endpoints {
         let dataset: DatasetPace = try await pace(of: operation.name, call)
         let record: DatasetRecord = dataset.record
         let folder: String = environment.scratchFolder
-        let conditions = try AnswerCopy.Conditions(operation, of: record)
+        let filter = try RowFilter(operation, of: record)
         let copy: AnswerCopy
         var outdatedSince: Timestamp?
         if operation.glimpse, operation.format == nil {
@@ -51,7 +51,7 @@ extension Endpoints {
                 of: record, dataset.progress, mayBeBehind: operation.format == nil,
                 with: environment.datasets(for: call.caller))
         }
-        let view = try AnswerView(operation, conditions, of: copy, in: record)
+        let view = try AnswerView(operation, filter, of: copy, in: record)
         guard let format = operation.format else {
             var first: Int = operation.offset ?? 0
             if let row = operation.after { first += try await view.position(afterRow: row) }
@@ -64,9 +64,8 @@ extension Endpoints {
             if operation.glimpse { page.preparedRows = await answerCopies.rowsCopiedSoFar(of: record) }
             if try await access(call).stateVersion() >= StateVersion.contacts {
                 let numbers: [Int] = page.rows.compactMap(\.number)
-                page.rows = try await DatasetView(rows: numbers, of: record, with: access(call)).rows
-                // The copy of a table that is being checked may lack the last ticks and marks.
-                if view.selection.notContacted { page.rows.removeAll { $0.contact?.isTickedOrMarked == true } }
+                page.rows = try await DatasetView(rows: numbers, of: record, respecting: filter, with: access(call))
+                    .rows
             }
             return Answer(200, page)
         }
@@ -79,30 +78,26 @@ extension Endpoints {
     }
 }
 
-extension AnswerCopy.Conditions {
+extension RowFilter {
     fileprivate init(_ operation: ViewDataset, of record: DatasetRecord) throws {
-        let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
-        self.init()
-        only = filter.only
-        changedSince = operation.changedSince
+        try self.init(only: operation.only, changedSince: operation.changedSince)
         leftSince = operation.leftSince
-        texts = [operation.q ?? ""].filter { !$0.isEmpty } + Self.texts(inSearch: operation.words ?? "")
+        reachable = operation.worklist
+        notContacted = operation.notContacted || operation.worklist
+        contacted = operation.contacted
         for word in operation.flags?.split(separator: ",", omittingEmptySubsequences: false) ?? [] {
             guard let flag = AnswerFlag(rawValue: String(word)) else {
                 throw MalformedCall.notOneOf(AnswerFlag.allCases.map(\.rawValue), in: "flags")
             }
             flags.insert(flag)
         }
-        try filter.requireColumns(in: record)
-        if operation.worklist, !record.questions.contains(.dm) {
-            throw Refusal.conflict("a work list needs verdicts, and the dataset does not ask dm")
-        }
+        try requireColumns(in: record)
     }
 }
 
 extension AnswerView {
     fileprivate init(
-        _ operation: ViewDataset, _ conditions: AnswerCopy.Conditions, of copy: AnswerCopy, in record: DatasetRecord
+        _ operation: ViewDataset, _ filter: RowFilter, of copy: AnswerCopy, in record: DatasetRecord
     ) throws {
         func column(_ heading: String, in field: String) throws -> Int {
             guard let column = copy.keys.firstIndex(of: heading) else {
@@ -111,10 +106,8 @@ extension AnswerView {
             return column
         }
         self.init(of: copy)
-        self.conditions = conditions
-        selection.isReachable = operation.worklist
-        selection.notContacted = operation.notContacted || operation.worklist
-        selection.contacted = operation.contacted
+        self.filter = filter
+        texts = [operation.q ?? ""].filter { !$0.isEmpty } + Self.texts(inSearch: operation.words ?? "")
         if let via = operation.via {
             let senders: [Sender] = record.terms?.senders?.all ?? []
             guard let found = senders.first(where: { $0.label == via.lowercased() || $0.id?.text == via }) else {
@@ -138,12 +131,6 @@ extension AnswerView {
 
 extension DatasetRecord {
     fileprivate var groupTitles: [String] { GroupColumn(of: terms?.group)?.allTitles ?? [] }
-}
-
-extension DatasetNote {
-    fileprivate var isTickedOrMarked: Bool {
-        contactedAt != nil || doNotContact == true || elsewhere?.contains { $0.contactedAt != nil } == true
-    }
 }
 
 extension ViewDataset {

@@ -72,9 +72,6 @@ struct ListProgress: Codable, Hashable, Sendable {
             entries += read
             return true
         }
-
-        /// Lists are normally a few per cent below the profile's count, and small ones more.
-        func isShort(of size: Int) -> Bool { 4 * entries < 3 * min(size, .max / 3) && size - entries >= 10 }
     }
 
     /// Set once a platform's checker has found the account.

@@ -75,7 +75,7 @@ extension Volunteer {
         leases.change(id) { $0.setProgress(list, of: user.screenName) }
 
         let isLast = next == nil || !isNew
-        let isShort = isLast && reading.isShort(of: position.size)
+        let isShort = isLast && ListLength.isCutShort(shown: reading.entries, counted: position.size)
         let isAffordable = !configuration.isPaying || position.size <= spending.available(now: agenda.now)
         let readsAgain = isShort && !reading.isRepeated && isAffordable
         let part = ListPart(isNew ? users : [], isLast: isLast && !readsAgain)

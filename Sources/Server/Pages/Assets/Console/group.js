@@ -5,15 +5,18 @@ import { Bluesky, hasOptedOut, isDID, nameOf } from "./bluesky.js";
 import { fetchJSON } from "./cluster.js";
 import { number } from "./common.js";
 import { browserHost } from "./host.js";
+import { addressOf, groupAt, labelOf, partsOf, plainTitles } from "./links.js";
+import { isShort } from "./lists.js";
 import { BlueskyRequests } from "./requests.js";
 import { counted, isolated } from "./words.js";
 
 /**
+ * @typedef {import("./links.js").Link} Link
  * @typedef {{ file: File, title: string, remarks: string[], groups?: Group[], optedOut?: number, isCutShort?: boolean }} Source
  * `optedOut` counts the members of the groups that the file lacks.
  * @typedef {{ method: string, query: Record<string, string>, members: (page: any) => any[] | undefined, title: string, size?: number,
- *   address: string, key?: string }} Group
- * `address` has its owner's DID, and `key` tells the group from the owner's others. A list's `title` can be any text, or empty.
+ *   link: Link, address: string }} Group
+ * `link` and `address` have its owner's DID. A list's `title` can be any text, or empty.
  * @typedef {{ accountID: string, currentName?: string }} Member
  * @typedef {{ seen: number, optedOut: Set<string>, shortfall?: string }} Outcome
  * `shortfall` says why the group is cut short, if it is.
@@ -21,24 +24,11 @@ import { counted, isolated } from "./words.js";
  */
 
 const workingKinds = "These links work: a Bluesky profile's followers or follows, a list, a starter pack, and a post's likes or reposts.";
-// `GroupList` and `GroupTitles` have the same limits.
-const [mostGroups, longestTitle] = [20, 100];
+// `GroupList` has the same limit.
+const mostGroups = 20;
+const partOfFollowers = /\/(verified_followers|followers_you_follow)\b/;
 // After this many pages in a row without a new member, the list goes in a circle or has no end.
 const fruitlessPages = 100;
-
-/** The host and the path of a link; undefined for anything else. @param {string} text @returns {{ host: string, path: string[] } | undefined} */
-function partsOf(text) {
-  const [, host, path] = /^(?:https?:\/\/)?(?:www\.|mobile\.|m\.)?([\w.-]+)(\/[^\s?#]*)\S*$/i.exec(text) ?? [];
-  return host
-    ? {
-        host: host.toLowerCase(),
-        path: path
-          .split("/")
-          .filter(Boolean)
-          .map(piece => piece.replace(/%3A/gi, ":")),
-      }
-    : undefined;
-}
 
 /**
  * What a pasted word links to: a group on Bluesky, another page there that is no profile, or something like a group on X.
@@ -50,17 +40,16 @@ function kindOf(word) {
     const isAudience = path.length > 2 && ["likes", "retweets", "reposts", "quotes"].includes(path.at(-1) ?? "");
     return addressOnX(word) || isAudience || path[0] === "search" ? "x" : undefined;
   }
+  if (groupAt(word)) return "group";
   if (host !== "bsky.app") return host === "go.bsky.app" ? "group" : undefined;
   if (path[0] === "profile" && path.length === 2) return undefined;
   return /^(start|profile\/[^/]+\/(followers|follows|lists\/|post\/[^/]+\/(liked|reposted)-by))/.test(path.join("/")) ? "group" : "page";
 }
 
-/** The address by which `check` reads this group on X, if it can. @param {string} link @returns {string | undefined} */
-function addressOnX(link) {
-  const [first, second, third] = partsOf(link)?.path ?? [];
-  if (first === "i" && second === "lists" && /^\d+$/.test(third)) return `https://x.com/i/lists/${third}`;
-  const tab = ["verified_followers", "followers_you_follow"].includes(second) ? "followers" : second;
-  return /^\w+$/.test(first) && ["followers", "following"].includes(tab) ? `https://x.com/${first}/${tab}` : undefined;
+/** The address by which `check` reads this group on X, or all followers for a part of them. @param {string} text @returns {string | undefined} */
+function addressOnX(text) {
+  const link = groupAt(text.replace(partOfFollowers, "/followers"));
+  return link && addressOf(link);
 }
 
 /** X charges for every member, so the page reads none. @param {string[]} links @returns {string} */
@@ -68,10 +57,17 @@ function refusalOfX(links) {
   if (links.some(link => kindOf(link) !== "x")) return "The groups must all be on one platform, and these are on Bluesky and on X.";
   if (!links.every(addressOnX)) return `Likes, reposts and searches on X cannot be read. ${workingKinds}`;
   return (
-    (links.some(link => /\/(verified_followers|followers_you_follow)\b/.test(link)) ? "Only all followers can be read. " : "") +
+    (links.some(link => partOfFollowers.test(link)) ? "Only all followers can be read. " : "") +
     "X charges 0.01 USD for each member, so this page reads no group there. This command reads at most 500, for at most 5.00 USD: " +
     `dmcheck check ${links.map(addressOnX).join(" ")} --checker-token-file x.token --limit 500 -o members.csv`
   );
+}
+
+/** Why a page of Bluesky is no group. @param {string} address @returns {string} */
+function refusalOf(address) {
+  const post = `https://bsky.app/${partsOf(address)?.path.join("/")}`;
+  if (!groupAt(`${post}/liked-by`)) return `This kind of link cannot be read. ${workingKinds}`;
+  return `A post has two groups. Please paste ${post}/liked-by or ${post}/reposted-by or both.`;
 }
 
 /** The group cannot be read, and asking again would not change that. */
@@ -110,80 +106,55 @@ export class GroupReader {
     return profile;
   }
 
-  /** @param {string} uri @param {string} address @returns {Promise<Group>} */
-  async #list(uri, address) {
+  /** @param {string} uri @param {Link} link @returns {Promise<Group>} */
+  async #list(uri, link) {
     const { list } = await this.#get("graph.getList", { list: uri, limit: "1" }, "this list", body => body.list);
     const members = (/** @type {any} */ page) => page.items?.map((/** @type {any} */ item) => item.subject);
-    return {
-      method: "graph.getList",
-      query: { list: uri },
-      members,
-      title: String(list.name ?? ""),
-      size: list.listItemCount,
-      address,
-      key: address.split("/").at(-1),
-    };
+    const title = String(list.name ?? "");
+    return { method: "graph.getList", query: { list: uri }, members, title, size: list.listItemCount, link, address: addressOf(link) };
   }
 
-  /** @param {string} actor @param {string} key @param {string} tab `liked-by` or `reposted-by`. @returns {Promise<Group>} */
-  async #audience(actor, key, tab) {
+  /** @param {Link} link @param {string} title @returns {Promise<Group>} */
+  async #audience(link, title) {
     // Bluesky gives an empty page, and no error, if the URI has a handle or the post is gone.
-    const owner = await this.#owner(actor);
-    const uri = `at://${owner.did}/app.bsky.feed.post/${key}`;
+    const uri = `at://${link.owner}/app.bsky.feed.post/${link.key}`;
     const [post] = (await this.#get("feed.getPosts", { uris: uri }, "this post", body => Array.isArray(body.posts))).posts;
     if (!post) throw new GroupRefusal("Bluesky does not have this post, or no longer shows it.");
-    const [method, words, size] =
-      tab === "liked-by" ? ["feed.getLikes", "likes", post.likeCount] : ["feed.getRepostedBy", "reposts", post.repostCount];
-    const members = (/** @type {any} */ page) =>
-      tab === "liked-by" ? page.likes?.map((/** @type {any} */ like) => like.actor) : page.repostedBy;
-    const address = `https://bsky.app/profile/${owner.did}/post/${key}/${tab}`;
-    return { method, query: { uri }, members, title: `${words} of ${nameOf(owner) ?? owner.did}/${key}`, size, address, key };
+    const isLikes = link.kind === "likes";
+    const [method, size] = isLikes ? ["feed.getLikes", post.likeCount] : ["feed.getRepostedBy", post.repostCount];
+    const members = (/** @type {any} */ page) => (isLikes ? page.likes?.map((/** @type {any} */ like) => like.actor) : page.repostedBy);
+    return { method, query: { uri }, members, title, size, link, address: addressOf(link) };
   }
 
-  /** @param {string} code @returns {Promise<string[]>} */
+  /** @param {string} code @returns {Promise<Link>} */
   async #followShortLink(code) {
     const request = { signal: this.#signal, headers: { accept: "application/json" } };
     const { status, body } = await fetchJSON(browserHost, `${this.#shortLinks}/${encodeURIComponent(code)}`, request);
-    const target = status === 200 ? partsOf(String(body?.url)) : undefined;
-    if (target?.host === "bsky.app" && ["start", "starter-pack"].includes(target.path[0])) return target.path;
+    const target = status === 200 ? groupAt(String(body?.url)) : undefined;
+    if (target?.kind === "pack") return target;
     if ([200, 404].includes(status)) throw new GroupRefusal("This short link leads to no starter pack.");
     throw new Error("Bluesky's short links cannot be reached. Please paste the pack's full address.");
   }
 
-  /** @param {string} link @returns {Promise<Group>} */
-  async find(link) {
-    const { host, path: given = [] } = partsOf(link) ?? {};
-    const code = host === "go.bsky.app" ? given[0] : given[0] === "starter-pack-short" ? given[1] : undefined;
-    const [kind, actor, tab, key, ...rest] = code ? await this.#followShortLink(code) : given;
-    if (["start", "starter-pack"].includes(kind) && tab) {
-      const { did } = await this.#owner(actor);
-      const query = { starterPack: `at://${did}/app.bsky.graph.starterpack/${tab}` };
+  /** @param {string} address @returns {Promise<Group>} */
+  async find(address) {
+    const written = groupAt(address);
+    if (written?.platform !== "bluesky") throw new GroupRefusal(refusalOf(address));
+    const given = written.kind === "shortLink" ? await this.#followShortLink(written.key ?? "") : written;
+    const owner = await this.#owner(given.owner ?? "");
+    const link = { ...given, owner: owner.did };
+    const { kind, key } = link;
+    if (kind === "list") return this.#list(`at://${owner.did}/app.bsky.graph.list/${key}`, link);
+    if (kind === "pack") {
+      const query = { starterPack: `at://${owner.did}/app.bsky.graph.starterpack/${key}` };
       const { starterPack } = await this.#get("graph.getStarterPack", query, "this starter pack", body => body.starterPack);
       if (!starterPack.list?.uri) throw new GroupRefusal("The list of this starter pack has been deleted.");
-      return this.#list(starterPack.list.uri, `https://bsky.app/starter-pack/${did}/${tab}`);
+      return this.#list(starterPack.list.uri, link);
     }
-    if (kind === "profile" && tab === "lists" && key && rest.length === 0) {
-      const { did } = await this.#owner(actor);
-      return this.#list(`at://${did}/app.bsky.graph.list/${key}`, `https://bsky.app/profile/${did}/lists/${key}`);
-    }
-    if (kind === "profile" && tab === "post" && key) {
-      if (["liked-by", "reposted-by"].includes(rest.join("/"))) return this.#audience(actor, key, rest[0]);
-      const post = `https://bsky.app/profile/${actor}/post/${key}`;
-      if (rest.length === 0) throw new GroupRefusal(`A post has two groups. Please paste ${post}/liked-by or ${post}/reposted-by or both.`);
-    }
-    if (kind !== "profile" || !["followers", "follows"].includes(tab))
-      throw new GroupRefusal(`This kind of link cannot be read. ${workingKinds}`);
-    const owner = await this.#owner(actor);
-    const [method, size] = tab === "followers" ? ["graph.getFollowers", owner.followersCount] : ["graph.getFollows", owner.followsCount];
-    const address = `https://bsky.app/profile/${owner.did}/${tab}`;
-    return {
-      method,
-      query: { actor: owner.did },
-      members: page => page[tab],
-      title: `${tab} of ${nameOf(owner) ?? owner.did}`,
-      size,
-      address,
-    };
+    const title = labelOf({ ...link, owner: nameOf(owner) ?? owner.did });
+    if (kind === "likes" || kind === "reposts") return this.#audience(link, title);
+    const [method, size] = kind === "followers" ? ["graph.getFollowers", owner.followersCount] : ["graph.getFollows", owner.followsCount];
+    return { method, query: { actor: owner.did }, members: page => page[kind], title, size, link, address: addressOf(link) };
   }
 
   /**
@@ -214,12 +185,10 @@ export class GroupReader {
       if (isCircle) return { seen: seen.size, optedOut, shortfall: "Bluesky does not come to its end" };
       cursor = page.cursor;
     } while (cursor);
-    // Counts include accounts that are gone, so a few are always missing.
-    const isShort = 4 * seen.size < 3 * size && size - seen.size >= 10;
     return {
       seen: seen.size,
       optedOut,
-      shortfall: isShort ? `Bluesky counts ${number(size)}, and has shown ${number(seen.size)}` : undefined,
+      shortfall: isShort(seen.size, size) ? `Bluesky counts ${number(size)}, and has shown ${number(seen.size)}` : undefined,
     };
   }
 }
@@ -240,29 +209,9 @@ async function findGroups(links, reader) {
   const groups = results.flatMap(result => (result.status === "fulfilled" ? result.value : []));
   // A pack and its list have two addresses, but are read by the same request.
   const requests = groups.map(({ method, query }) => JSON.stringify([method, query]));
-  return withPlainTitles(groups.filter((_, place) => requests.indexOf(requests[place]) === place));
+  const distinct = groups.filter((_, place) => requests.indexOf(requests[place]) === place);
+  return plainTitles(distinct).map((title, place) => ({ ...distinct[place], title }));
 }
-
-/** Makes each title one line without a semicolon, and unlike the others. `GroupTitles.swift` does the same. @param {Group[]} groups @returns {Group[]} */
-function withPlainTitles(groups) {
-  const plain = groups.map(({ title, address, key }) => {
-    const line = shortened(title, longestTitle)
-      .replaceAll(";", ",")
-      .replace(/(?:(?![\u200c\u200d])[\s\p{Cc}\p{Cf}])+/gu, " ");
-    return line.replace(/^[ \p{Cf}]+|[ \p{Cf}]+$/gu, "") || `${address.includes("/lists/") ? "list" : "starter pack"} ${key}`;
-  });
-  const taken = new Set();
-  return groups.map((group, place) => {
-    let title = plain[place];
-    if (group.key && plain.indexOf(title) !== plain.lastIndexOf(title)) title += ` (${shortened(group.key, longestTitle)})`;
-    while (taken.has(title)) title += ` (${place + 1})`;
-    taken.add(title);
-    return { ...group, title };
-  });
-}
-
-/** A node refuses text with half a letter in it. @param {string} text @param {number} length In code points. @returns {string} */
-export const shortened = (text, length) => [...text.replace(/\p{Surrogate}/gu, "\uFFFD")].slice(0, length).join("");
 
 /** @param {Group} group @param {Outcome} outcome @returns {string} Empty if all members were shown. */
 function lackOf({ size = 0 }, { seen, shortfall }) {

@@ -2,8 +2,9 @@
 // Who wants to write to whom is private, so the page for volunteers never loads this file.
 
 import { sleep } from "./common.js";
-import { GroupFailure, GroupReader, GroupRefusal, shortened } from "./group.js";
+import { GroupFailure, GroupReader, GroupRefusal } from "./group.js";
 import { browserHost } from "./host.js";
+import { shortened } from "./links.js";
 import { errorNotice } from "./notices.js";
 import { TieReader } from "./ties.js";
 import { childOf } from "./waiting.js";

@@ -166,12 +166,16 @@ function remarks(row) {
 /** Whether a cell is empty, or only repeats the account of its row. @param {string} text @param {Row} row @returns {boolean} */
 const saysNothing = (text, { account, added }) => ["", account, added.accountID].includes(text.trim().replace(/^@/, "").toLowerCase());
 
-/** Whether the reader's message may be accepted. @param {Row} row @returns {boolean} */
-function mayAccept({ added: { accountID = "", canWrite, why = "", verdict = "", flags = "" } }) {
+/**
+ * Whether the reader's message may be accepted. `Tests/Fixtures/Rules/answers.json` holds this to `Reach.swift`.
+ * @param {Pick<Row, "added">} row @returns {boolean}
+ */
+export function mayAccept({ added: { accountID = "", canWrite, why = "", verdict = "", flags = "" } }) {
   if (canWrite) return canWrite === "yes";
+  const words = [verdict, why, ...flags.split(" ")];
+  if (["suspended", "nonexistent", "optedOut", "self"].some(word => words.includes(word))) return false;
   // A verdict is for a stranger. Only Bluesky says whether its "no" holds for everybody.
-  if (verdict === "non_dm" && accountID.startsWith("did:") && !flags.includes("followingOnly")) return false;
-  return !["self", "optedOut"].includes(why) && !["suspended", "nonexistent"].includes(verdict);
+  return verdict !== "non_dm" || !accountID.startsWith("did:") || words.includes("followingOnly");
 }
 
 /** @param {Table} table @param {string} heading @returns {string} */

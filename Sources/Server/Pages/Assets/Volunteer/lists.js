@@ -22,8 +22,11 @@ const cacheSeconds = 31;
 /** The length of a list by the profile. @param {any} profile @param {Lease} lease @returns {number | undefined} */
 export const sizeOf = (profile, lease) => (lease.direction === "followers" ? profile?.followersCount : profile?.followsCount);
 
-/** Lists are normally a few per cent below the profile's count. @param {number} read @param {number} size @returns {boolean} */
-const isShort = (read, size) => 4 * read < 3 * size && size - read >= 10;
+/**
+ * Counts include accounts that are gone, so a few per cent are always missing. `ListLength.swift` has the same rule.
+ * @param {number} read @param {number} size @returns {boolean}
+ */
+export const isShort = (read, size) => 4 * read < 3 * size && size - read >= 10;
 
 /** @param {{ did: string, handle: string }[]} profiles @param {Lease} lease @returns {Entry[]} */
 function entries(profiles, lease) {
