@@ -58,6 +58,7 @@ await paste(`${list} ${me}/post/gone/liked-by`, /post\/gone\/liked-by: Bluesky d
 await checkLayout(tab, "groups-refused");
 await paste(`${list}\np1.example`, /either links to groups or names.*“p1\.example” is not/);
 await paste(`${list}\nhttps://x.com/i/lists/12`, /must all be on one platform/);
+await paste("https://x.com/i/lists/12/followers", /only followers, follows and lists can be read/);
 await paste("x.com/i/lists/12 x.com/ann/followers", /dmcheck check https:\/\/x\.com\/i\/lists\/12 https:\/\/x\.com\/ann\/followers /);
 await paste(Array.from({ length: 21 }, (_, number) => `${list}${number}`).join("\n"), /21 links.*at most 20/);
 

@@ -38,7 +38,8 @@ function kindOf(word) {
   const { host = "", path = [] } = partsOf(word) ?? {};
   if (["x.com", "twitter.com"].includes(host)) {
     const isAudience = path.length > 2 && ["likes", "retweets", "reposts", "quotes"].includes(path.at(-1) ?? "");
-    return addressOnX(word) || isAudience || path[0] === "search" ? "x" : undefined;
+    const isLikeGroup = /^(search$|i\/lists\/|[^/]+\/(followers|following|verified_followers))/.test(path.join("/"));
+    return isLikeGroup || isAudience ? "x" : undefined;
   }
   if (groupAt(word)) return "group";
   if (host !== "bsky.app") return host === "go.bsky.app" ? "group" : undefined;
@@ -55,7 +56,7 @@ function addressOnX(text) {
 /** X charges for every member, so the page reads none. @param {string[]} links @returns {string} */
 function refusalOfX(links) {
   if (links.some(link => kindOf(link) !== "x")) return "The groups must all be on one platform, and these are on Bluesky and on X.";
-  if (!links.every(addressOnX)) return `Likes, reposts and searches on X cannot be read. ${workingKinds}`;
+  if (!links.every(addressOnX)) return `On X, only followers, follows and lists can be read, by their plain links. ${workingKinds}`;
   return (
     (links.some(link => partOfFollowers.test(link)) ? "Only all followers can be read. " : "") +
     "X charges 0.01 USD for each member, so this page reads no group there. This command reads at most 500, for at most 5.00 USD: " +

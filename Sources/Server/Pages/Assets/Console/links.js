@@ -10,15 +10,20 @@ import { nameOf } from "./bluesky.js";
  */
 
 const longestTitle = 100;
+// They look like profiles.
+const ownPagesOfX =
+  /^(account|compose|explore|hashtag|home|i|intent|login|logout|messages|notifications|privacy|search|settings|share|signup|tos)$/i;
 
 /** The host and the path of a link; undefined for anything else. @param {string} text @returns {{ host: string, path: string[] } | undefined} */
 export function partsOf(text) {
   const address = /^\[[^\]]*\]\((\S+)\)$|^<(http\S+)>$/.exec(text)?.slice(1).find(Boolean) ?? text;
   const [, host, path] = /^(?:https?:\/\/)?(?:www\.|mobile\.|m\.|staging\.)?([\w.-]+)(\/[^\s?#]*)\S*$/i.exec(address) ?? [];
   if (!host) return undefined;
-  const pieces = path.split("/").filter(Boolean);
-  return { host: host.toLowerCase(), path: pieces.map(piece => piece.replace(/%3A/gi, ":").replaceAll("%25", "%")) };
+  return { host: host.toLowerCase(), path: path.split("/").filter(Boolean) };
 }
+
+/** Restores the colons of a DID that a browser has escaped. @param {string} owner @returns {string} */
+const withColons = owner => (owner.startsWith("did%3") ? owner.replace(/%3A/gi, ":").replaceAll("%25", "%") : owner);
 
 /** @param {string | undefined} text @returns {boolean} */
 const isRecordKey = text => /^[\w:~-][\w.:~-]{0,511}$/.test(text ?? "");
@@ -28,7 +33,7 @@ function groupOnBluesky([page, written = "", ...rest]) {
   const platform = "bluesky";
   if (page === "starter-pack-short")
     return rest.length === 0 && isRecordKey(written) ? { platform, kind: "shortLink", key: written } : undefined;
-  const actor = written.replace(/^@/, "");
+  const actor = withColons(written).replace(/^@/, "");
   const owner = /^did:[a-z]+:[\w.:%-]*[\w.-]$/.test(actor) ? actor : nameOf({ handle: actor })?.toLowerCase();
   if (!owner || !rest.every(isRecordKey)) return undefined;
   const [tab, key, audience] = rest;
@@ -44,8 +49,9 @@ function groupOnBluesky([page, written = "", ...rest]) {
 function groupOnX(path) {
   const [, key] = /^i\/lists\/(\d+)(?:\/members)?$/.exec(path.join("/")) ?? [];
   if (key) return { platform: "x", kind: "list", key };
-  const [, owner, tab] = /^@?(?!i\/)(\w{1,15})\/(followers|following)$/.exec(path.join("/")) ?? [];
-  return owner ? { platform: "x", kind: tab === "followers" ? tab : "follows", owner: owner.toLowerCase() } : undefined;
+  const [, owner, tab] = /^@?(\w{1,15})\/(followers|following)$/.exec(path.join("/")) ?? [];
+  if (!owner || ownPagesOfX.test(owner)) return undefined;
+  return { platform: "x", kind: tab === "followers" ? tab : "follows", owner: owner.toLowerCase() };
 }
 
 /** Undefined unless the text is the address of a group that dmcheck can read. @param {string} text @returns {Link | undefined} */
