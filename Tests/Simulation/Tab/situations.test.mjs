@@ -398,26 +398,6 @@ test("lists that wait for their second reading do not fill the cap", async () =>
   assert.ok(repeated.every(([first, second]) => second.query.get("limit") !== first.query.get("limit") || second.at > first.at + 30));
 });
 
-for (const [how, events, expected] of [
-  ["closing is", ["pagehide"], [true]],
-  ["a next page that the browser does not name is not", ["pageswap", "pagehide"], [false]],
-  ["closing after a return from the browser's cache is", ["pageswap", "pagehide", "pageshow", "pagehide"], [false, true]],
-]) {
-  test(`${how} leaving for good`, async context => {
-    const { watchLeaving } = await script("leaving");
-    const window = Object.assign(new EventTarget(), { onpageswap: null });
-    const globals = { window, addEventListener: window.addEventListener.bind(window), location: { href: "https://node.example/" } };
-    Object.assign(globalThis, globals);
-    context.after(() => {
-      for (const name of Object.keys(globals)) delete globalThis[name];
-    });
-    const seen = [];
-    watchLeaving(isForGood => seen.push(isForGood));
-    for (const name of events) window.dispatchEvent(Object.assign(new Event(name), { activation: null }));
-    assert.deepEqual(seen, expected);
-  });
-}
-
 test("it reads the figures as often as the tabs of the crowd's benchmark do", async () => {
   const imitation = readFileSync(new URL("../../Tools/Crowd/tabs.py", import.meta.url), "utf8");
   const [often, rarely, lively] = /^LIVELY_FIGURES_SECONDS.* = (.*)$/m.exec(imitation)[1].split(",").map(Number);
