@@ -37,12 +37,19 @@ test("what an answer means", () => {
   for (const added of answers) assert.equal(rows.mayAccept({ added }), added.mayAccept, JSON.stringify(added));
 });
 
-test("the tab reports every field of a profile, and the console shows it", () => {
+test("the tab reports every field that a profile has on Bluesky", () => {
   const { cells, bluesky } = cases("profile");
+  const textsIn = part => (typeof part === "object" ? Object.values(part).flatMap(textsIn) : [String(part)]);
   const reported = detailsOf(bluesky, { wantsProfile: true });
-  const fields = Object.keys(cells);
-  for (const field of fields) assert.equal(String(reported[field]), cells[field], `detailsOf in bluesky.js must report ${field}`);
+  const onBluesky = Object.keys(cells).filter(field => textsIn(bluesky).includes(cells[field]));
+  const missing = onBluesky.filter(field => String(reported[field]) !== cells[field]);
+  assert.deepEqual(missing, [], `detailsOf in bluesky.js must report ${missing}`);
+  assert.deepEqual(Object.keys(reported).sort(), onBluesky.sort());
+});
 
+test("the console shows every field of a profile", () => {
+  const { cells } = cases("profile");
+  const fields = Object.keys(cells);
   const added = Object.fromEntries(fields.map(field => [field, field]));
   const table = { headings: ["account", ...fields], accountColumn: "account", added, rows: [{ cells: ["ann", ...Object.values(cells)] }] };
   // The account's own cell has these two.
