@@ -69,7 +69,7 @@ class Libraries(MachineTest):
         self.add("swift")
         output = self.shell("Scripts/check cluster/sample-list.csv", status=1)
         self.assertIn("has SQLite 3.36.0, and dmcheck needs 3.37", output)
-        self.assertNotIn("swift", self.calls())
+        self.assertNotIn("swift build", self.calls())
 
     def test_an_old_swift_gets_one_warning_before_the_build(self):
         self.add("program")

@@ -417,7 +417,7 @@ for (const step of ["find", "read"]) {
   test(`the text of an exception does not reach the console when it fails to ${step} one of several groups`, async context => {
     const { GroupReader, readPasted } = await script("group");
     context.mock.method(console, "warn", () => {});
-    context.mock.method(GroupReader.prototype, "find", async link => ({ title: link, address: link, method: link }));
+    context.mock.method(GroupReader.prototype, "find", async address => ({ title: address, link: {}, address, method: address }));
     context.mock.method(GroupReader.prototype, step, () => Promise.reject(new TypeError("x is undefined")));
     const links = ["one", "two"].map(key => `https://bsky.app/profile/ann.example/lists/${key}`);
     const setting = { bluesky: "https://sky.example", signal: new AbortController().signal, say() {} };
