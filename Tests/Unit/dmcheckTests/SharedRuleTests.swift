@@ -94,7 +94,8 @@ struct SharedRuleTests {
         let manual = try String(contentsOf: Self.root.appending(path: "Sources/Manual/Checking.md"), encoding: .utf8)
         #expect(ProfileField.allCases.starts(with: ProfileField.original), "a new field goes last")
         for field in ProfileField.allCases {
-            let cell = try #require(all.cells[field.rawValue], "profile.json needs a cell for \(field)")
+            let cell = all.cells[field.rawValue]
+            #expect(cell != nil, "profile.json needs a cell for \(field)")
             for (platform, profile) in all.profiles where !field.places(on: platform).isEmpty {
                 #expect(profile.bounded?.text(of: field) == cell, "\(field) on \(platform), in profile.json")
             }
