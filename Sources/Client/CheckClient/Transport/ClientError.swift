@@ -105,9 +105,9 @@ extension ClientError {
 
     /// Whether the cluster has throttled the client. The limit on requests per second has the same status.
     var isThrottle: Bool {
-        guard case .refused(let problem) = self else { return false }
+        guard case .refused(let problem) = self, problem.kind == .rateLimited else { return false }
         // A node before 0.10.0 says it only in words.
-        return problem.kind == .rateLimited && problem.throttled ?? (problem.detail?.contains("throttled") == true)
+        return problem.throttled ?? (problem.detail?.contains("throttled") == true)
     }
 
     /// Whether the error is transient, so that a retry may succeed.

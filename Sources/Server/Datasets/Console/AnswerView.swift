@@ -133,7 +133,9 @@ package struct AnswerView: Sendable {
     /// The filter of one of the console's tabs, which differ only in whom they show of the matching rows.
     private func tab(isWorkList: Bool = false, contacted: Bool = false) -> RowFilter {
         var tab: RowFilter = filter
-        (tab.reachable, tab.notContacted, tab.contacted) = (isWorkList, isWorkList, contacted)
+        tab.reachable = isWorkList
+        tab.notContacted = isWorkList
+        tab.contacted = contacted
         return tab
     }
 
