@@ -81,7 +81,8 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
     def do_GET(self):
-        print(self.path, flush=True)
+        # One write, or the lines of two threads could run together.
+        print(self.path + "\n", end="", flush=True)
         url = urlsplit(self.path)
         with open(sys.argv[1], encoding="utf-8") as file:
             accounts = json.load(file)

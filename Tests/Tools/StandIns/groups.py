@@ -21,6 +21,11 @@ OPTED_OUT = [{"val": "!no-unauthenticated"}]
 MISSING = 400, {"error": "InvalidRequest", "message": "Profile not found"}
 
 
+def log(line):
+    # One write, or the lines of two threads could run together.
+    print(line + "\n", end="", flush=True)
+
+
 def size_of(owner):
     found = re.search(r"size(\d+)", owner)
     return int(found[1]) if found else 30
@@ -98,7 +103,7 @@ def x(path, query, token):
     if path == "users":
         return 200, {"data": [x_user(int(one) - 1000, token) for one in query["ids"][0].split(",")]}
     if path == "users/me":
-        print("charged 1", flush=True)
+        log("charged 1")
         return 200, {"data": {"id": "1", "username": "me", "verified": False}}
     if path == "users/by":
         name = query["usernames"][0]
@@ -111,7 +116,7 @@ def x(path, query, token):
     if not rest:
         return 200, {"data": {"id": size, "name": "Writers", "member_count": int(size)}}
     members, cursor = page(int(size), query.get("pagination_token", [None])[0], min(100, int(query["max_results"][0])))
-    print(f"charged {len(members)}", flush=True)
+    log(f"charged {len(members)}")
     meta = {"result_count": len(members), **({"next_token": cursor} if cursor else {})}
     return 200, {**({"data": [x_user(n, token) for n in members]} if members else {}), "meta": meta}
 
@@ -123,7 +128,7 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
     def do_GET(self):
-        print(self.path, flush=True)
+        log(self.path)
         url = urlsplit(self.path)
         query = parse_qs(url.query)
         if url.path.startswith("/2/"):
