@@ -28,8 +28,8 @@ struct WaitingCrowdTests {
         return cost
     }
 
-    private func add(users count: Int, to three: ThreeNodes) throws {
-        let users = (0..<count).compactMap { ScreenName("u\($0)") }.map { UserReference(screenName: $0) }
+    private func add(users count: Int, named prefix: String = "u", to three: ThreeNodes) throws {
+        let users = (0..<count).compactMap { ScreenName("\(prefix)\($0)") }.map { UserReference(screenName: $0) }
         let call = AddUsersCall(users, mark: Marking(service: .dmcheck, lane: .normal))
         _ = try three.answer(to: call.by(ThreeNodes.caller), at: three.node("n1")).get()
     }
@@ -61,6 +61,22 @@ struct WaitingCrowdTests {
         #expect(many <= 3 * few)
     }
 
+    @Test("clients that have only waited, and then leave, do not delay one that has worked")
+    func I24_crowdThatLeaves() throws {
+        let three = try ThreeNodes(seed: 1, shards: 16)
+        let volunteer = WaitingCrowd(of: 1, in: three.cluster)
+        try add(users: 1, to: three)
+        #expect(try three.cluster.run(within: .seconds(15)) { volunteer.accepted == 1 })
+
+        let visitors = WaitingCrowd(of: 1000, in: three.cluster, firstID: 2)
+        try three.cluster.run(for: .seconds(30))
+        visitors.hasLeft = true
+        try three.cluster.run(for: .seconds(1))
+        try add(users: 1, named: "later", to: three)
+        #expect(try three.cluster.run(within: .seconds(2)) { volunteer.accepted == 2 })
+        #expect(visitors.emptyAnswers > 1000 && visitors.leases == 0)
+    }
+
     @Test(
         "while results wait for a confirmation that none of them may give, they write nothing and seldom ask",
         arguments: [0, 3])
@@ -76,12 +92,14 @@ struct WaitingCrowdTests {
         try three.cluster.run(for: .seconds(10))
         #expect(crowd.accepted == 200, "each user has one result, because the clients share a network")
 
-        let before = crowd.emptyAnswers
+        let before = (all: crowd.emptyAnswers, proven: crowd.emptyAnswersOfProven)
         let spent = try cost(in: three.cluster) { try three.cluster.run(for: .seconds(30)) }
-        let asked = crowd.emptyAnswers - before
+        let asked = crowd.emptyAnswers - before.all
+        let byProven = crowd.emptyAnswersOfProven - before.proven
         print("in 30 s: \(asked) empty answers, \(spent.appliedEntries / 3) entries, \(spent.queries) queries")
         #expect(spent.appliedEntries == 0)
-        #expect((900...1500 + 150 * spare).contains(asked), "each node has five of them ask every second")
+        #expect((900...1500 + 150 * spare).contains(asked - byProven), "each node has five of them ask every second")
+        #expect((1...150 * (3 + spare)).contains(byProven), "and at most five of those that have reported")
         #expect((16 * asked...20 * asked).contains(spent.queries), "a preview of each shard, and the client's check")
     }
 

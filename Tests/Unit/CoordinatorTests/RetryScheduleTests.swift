@@ -37,14 +37,15 @@ struct RetryScheduleTests {
         #expect(counts.reduce(0, +) / counts.count <= 5 + clients / 28)
     }
 
-    @Test("a vouched client, and the only one of another service, do not wait behind the crowd")
+    @Test("a vouched client, a proven one, and the only one of another service, do not wait behind the crowd")
     func othersBesideCrowd() {
         var schedule = RetrySchedule()
         _ = requests(of: 1000, seconds: 1, in: &schedule)
         let client = ClientID(rawValue: 5000)
         #expect(schedule.book(ClientID(rawValue: 5001), in: Self.crowd, at: .zero, random: 0) == 20)
         for other in [
-            RetrySchedule.Crowd(service: .dmcheck, isVouched: true), .init(service: .followings, isVouched: false),
+            RetrySchedule.Crowd(service: .dmcheck, isVouched: true), .init(service: .dmcheck, isProven: true),
+            .init(service: .followings),
         ] {
             #expect(schedule.book(client, in: other, at: .zero, random: 0) == 1)
         }

@@ -7,13 +7,16 @@ import Values
 /// All others come later, at random. They cost little, however many they are, and do not return together.
 package struct RetrySchedule: Sendable {
     /// The clients that can stand in for each other. Some work is only for vouched ones, so those do not wait behind the rest.
+    /// Neither do proven ones, because clients that have only ever asked may not come for the work that they are booked for.
     package struct Crowd: Hashable, Sendable {
         let service: ServiceName
         let isVouched: Bool
+        let isProven: Bool
 
-        package init(service: ServiceName, isVouched: Bool) {
+        package init(service: ServiceName, isVouched: Bool = false, isProven: Bool = false) {
             self.service = service
             self.isVouched = isVouched
+            self.isProven = isProven
         }
     }
 

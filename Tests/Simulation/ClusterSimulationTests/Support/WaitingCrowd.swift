@@ -10,6 +10,7 @@ final class WaitingCrowd {
         let id: ClientID
         private var isRegistered = false
         private var lease: LeaseRecord?
+        private var hasReported = false
 
         init(_ id: ClientID, in crowd: WaitingCrowd) {
             self.id = id
@@ -31,7 +32,9 @@ final class WaitingCrowd {
             return ReportCall(lease: lease.id, rows: rows).by(caller)
         }
 
-        func act(as number: Int, in cluster: SimulatedCluster) { _ = cluster.submit(request, by: number) }
+        func act(as number: Int, in cluster: SimulatedCluster) {
+            if !crowd.hasLeft { _ = cluster.submit(request, by: number) }
+        }
 
         func answered(_: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster) {
             var seconds = 0
@@ -39,10 +42,12 @@ final class WaitingCrowd {
             case .success(let grant as LeaseAnswer):
                 lease = grant.leases.first
                 if lease == nil { crowd.emptyAnswers += 1 } else { crowd.leases += 1 }
+                if lease == nil, hasReported { crowd.emptyAnswersOfProven += 1 }
                 if crowd.waitSeconds == 0 { seconds = grant.retryAfterSeconds ?? 0 }
             case .success(let receipt as ReportReceipt):
                 crowd.accepted += receipt.accepted
                 lease = nil
+                hasReported = true
             case .success: isRegistered = true
             case .failure(let refusal):
                 crowd.refusals.append(refusal)
@@ -54,7 +59,9 @@ final class WaitingCrowd {
         func lost(_: RequestID, as number: Int, in cluster: SimulatedCluster) { cluster.wake(number, after: .zero) }
     }
 
+    var hasLeft = false
     private(set) var emptyAnswers = 0
+    private(set) var emptyAnswersOfProven = 0
     private(set) var leases = 0
     private(set) var accepted = 0
     private(set) var refusals: [Refusal] = []
@@ -63,11 +70,11 @@ final class WaitingCrowd {
     /// The clients come within ten seconds.
     ///
     /// - Parameter waitSeconds: the length of their long polls, which follow each other without a pause.
-    init(of count: Int, in cluster: SimulatedCluster, waitSeconds: Int = 0) {
+    init(of count: Int, in cluster: SimulatedCluster, waitSeconds: Int = 0, firstID: Int = 1) {
         self.waitSeconds = waitSeconds
         for number in 1...count {
-            cluster.add(
-                Client(ClientID(rawValue: UInt64(number)), in: self), after: .milliseconds(10_000 * number / count))
+            let client = Client(ClientID(rawValue: UInt64(firstID + number - 1)), in: self)
+            cluster.add(client, after: .milliseconds(10_000 * number / count))
         }
     }
 }

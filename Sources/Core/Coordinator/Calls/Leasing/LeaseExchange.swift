@@ -384,7 +384,7 @@ struct LeaseExchange: Operation {
             lease: ask.lease, client: client, secret: secret, service: order.service, lane: ask.lane,
             allowance: min(ask.allowance, order.maxUsers ?? .max), home: home, slot: ask.slot,
             notAfter: node.now.wall.adding(seconds: Int(Limits.requestTimeout.components.seconds)),
-            isProven: homeAnswer?.isProven ?? false, network: order.source.network,
+            isProven: isProven, network: order.source.network,
             isByID: homeAnswer?.isByID ?? false)
         if node.registry.stateVersion >= StateVersion.shortLeases { grant.seconds = order.leaseSeconds }
         return grant
@@ -460,6 +460,7 @@ struct LeaseExchange: Operation {
     }
 
     private var isVouched: Bool { homeAnswer?.isVouched ?? false }
+    private var isProven: Bool { homeAnswer?.isProven ?? false }
 
     private mutating func becameDue(in node: inout NodeContext) {
         guard case .waiting = phase, poll.isOver(at: node.now.monotonic, isDraining: node.isDraining) else { return }
@@ -474,7 +475,7 @@ struct LeaseExchange: Operation {
     }
 
     private mutating func answerEmpty(in node: inout NodeContext) {
-        let crowd = RetrySchedule.Crowd(service: order.service, isVouched: isVouched)
+        let crowd = RetrySchedule.Crowd(service: order.service, isVouched: isVouched, isProven: isProven)
         var answer = LeaseAnswer(
             requested: order.count, cap: homeAnswer?.cap ?? 0, outstanding: homeAnswer?.outstanding ?? 0, leases: [],
             retryAfterSeconds: reachedLimit?.retrySeconds ?? node.leasing.retrySeconds(of: client, in: crowd))
