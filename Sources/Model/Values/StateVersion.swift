@@ -67,4 +67,6 @@ package enum StateVersion {
     /// From this version on, a task records who has asked for it, and is withdrawn when no reason for it is left. Added
     /// next month's crawl, and forgetting a seed.
     package static let taskReasons: UInt32 = 15
+    /// From this version on, a vouched client's waiting result is also accepted early if others have reported the same.
+    package static let vouchedAgreements: UInt32 = 15
 }

@@ -30,6 +30,7 @@ struct VersionInForce {
         static var discoveryPasses: Feature { Feature(since: StateVersion.discoveryPasses) }
         static var grantPreviews: Feature { Feature(since: StateVersion.grantPreviews) }
         static var taskReasons: Feature { Feature(since: StateVersion.taskReasons) }
+        static var vouchedAgreements: Feature { Feature(since: StateVersion.vouchedAgreements) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [

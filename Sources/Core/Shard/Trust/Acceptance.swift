@@ -68,6 +68,9 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     }
 
     /// The held buckets that have waited for two lease durations with the results of this trusted client alone.
+    ///
+    /// A vouched client need not be alone, if the others agree with it. Its `unknown` is not final, and only trusted clients
+    /// confirm beside it. So among newcomers, nobody could take such a bucket.
     private func overdueBuckets(ofLoneVoterOf order: GrantOrder) -> [TaskKey] {
         guard context.version.includes(.roots), let service = context.service(order.service), service.state == .active,
             let queue = queues.find(order.marking, role: .held)
@@ -75,9 +78,11 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
         let crew: Crew = trust.statuses.crew(of: order.service, at: context.now)
         guard crew.trusted.contains(order.client) else { return [] }
         let due: Int64 = context.now.adding(seconds: -2 * service.settings.leaseSeconds).milliseconds
+        let isVouched: Bool = context.version.includes(.vouchedAgreements) && crew.vouched.contains(order.client)
         return (buckets.ready[queue]?.entries ?? []).prefix { $0.epoch <= due }.map(\.first).filter { first in
-            let voters: [ClientID] = trust.confirmations.voters[first]?.all.map(\.client) ?? []
-            return voters.filter { !crew.quarantined.contains($0) } == [order.client]
+            guard let voters = trust.confirmations.voters[first] else { return false }
+            let counting: [ClientID] = voters.all.map(\.client).filter { !crew.quarantined.contains($0) }
+            return counting == [order.client] || isVouched && !voters.isDisputed && counting.contains(order.client)
         }
     }
 

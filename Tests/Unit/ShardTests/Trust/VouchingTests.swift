@@ -160,6 +160,35 @@ struct VouchingTests {
         #expect(try campaign.shards.counts().done == 0)
     }
 
+    /// A newcomer reports first, and a vouched client then says `unknown` for all. Returns the accounts that are done before
+    /// and after two lease durations.
+    private func doneAfterVouchedUnknown(
+        newcomerSays verdict: Verdict, version: UInt32 = StateVersion.newest
+    ) throws -> [Int] {
+        let campaign = try Campaign(shards: 1, stateVersion: version) {
+            ($0.spotCheckShare, $0.leaseSeconds) = (ServiceSettings.wholeShare, 100)
+        }
+        let crew = try campaign.volunteers(1...2)
+        let (root, newcomer) = (crew[0], crew[1])
+        try campaign.add(10)
+        try vouch(root, in: campaign)
+        try campaign.work(newcomer, saying: verdict)
+        while try !campaign.work(root, saying: .unknown).isEmpty {}
+        try #require(campaign.seen.values.allSatisfy { $0 == [newcomer.id, root.id] })
+        return try [0, 200].map { seconds in
+            campaign.shards.advance(seconds: seconds)
+            try campaign.finish([root, newcomer])
+            return try campaign.shards.counts().done
+        }
+    }
+
+    @Test("a vouched client's unknown waits no longer because a newcomer agrees, but a dispute still waits")
+    func agreedUnknown() throws {
+        #expect(try doneAfterVouchedUnknown(newcomerSays: .unknown) == [0, 10])
+        #expect(try doneAfterVouchedUnknown(newcomerSays: .dm) == [0, 0])
+        #expect(try doneAfterVouchedUnknown(newcomerSays: .unknown, version: 14) == [0, 0], "an older log")
+    }
+
     @Test("after maxWaitSeconds a trusted client's result counts, where a newcomer's fails")
     func overdue() throws {
         let campaign = try Campaign { $0.spotCheckShare = ServiceSettings.wholeShare / 2 }
