@@ -28,7 +28,7 @@ package struct Coordinator: Sendable {
         let keys = restored.groups.map(\.key)
         precondition(keys.first == .registry && keys == keys.sorted(), "a node holds group 0 and shards, in order")
         let seeds = restored.groups.map { _ in random.next() as UInt64 }
-        let node = NodeState(restored, rules: rules, seeds: seeds, gossipSeed: random.next(), now: now)
+        let node = NodeState(restored, rules: rules, seeds: seeds, peerSeed: random.next(), now: now)
         leaders = LeaderTable(node.shards.map { _ in .unknown }, placement: node.identity.placement)
         context = NodeContext(node)
     }

@@ -49,7 +49,7 @@ struct NodeState: ClusterFacts, Sendable {
     var httpPort: HTTPPortWarnings = HTTPPortWarnings()
 
     /// Creates the state from disk. The node leads no group yet.
-    init(_ restored: RestoredNode, rules: any NodeRules, seeds: [UInt64], gossipSeed: UInt64, now: Moment) {
+    init(_ restored: RestoredNode, rules: any NodeRules, seeds: [UInt64], peerSeed: UInt64, now: Moment) {
         identity = restored.identity
         self.rules = rules
         shards = ShardID.all(count: identity.shardCount)
@@ -58,8 +58,8 @@ struct NodeState: ClusterFacts, Sendable {
         commits = GroupTable(shards: shards) { _ in CommitHistory() }
         requests = Requests(shards: shards, applierThreads: identity.applierThreads)
         readiness = Readiness(shards: shards.count)
-        peers = Peers(identity, seed: gossipSeed, now: now.monotonic)
-        router = Router(shards: shards)
+        peers = Peers(identity, seed: peerSeed, now: now.monotonic)
+        router = Router(shards: shards, seed: peerSeed)
         haveAppliersAdvanced = Array(repeating: false, count: identity.applierThreads)
         duties = shards.map(ShardDuties.init)
         outboxes = Outboxes(shards: shards.count)

@@ -305,7 +305,7 @@ struct ScenarioTests {
 
     @Test("the same holds while a root of trust comes and goes")
     func vouching() throws {
-        try Seeds.each(1, from: 11_001, failedOnce: [1_458_405_987]) { seed in
+        try Seeds.each(1, from: 11_001, failedOnce: [1_458_405_987, 200_043]) { seed in
             let result = try run(.vouching, seed: seed, atLeast: Floor(grants: 30, reports: 100))
             try Seeds.requireActivity(result.counters.vouchings >= 2, "\(result.counters.vouchings) vouchings")
         }

@@ -75,7 +75,8 @@ package struct GroupMessage: Sendable, PackedRecord {
     }
 }
 
-/// Identifies a remote call. Assigned by the caller and unique within its process.
+/// Identifies a remote call. Assigned by the caller, which counts up from a random number at each start. A peer may still
+/// answer a call from before a restart, and that answer must match no new call.
 package struct CallID: RawRepresentable, Hashable, Comparable, Sendable, CodedByProxy {
     package let rawValue: UInt64
     package init(rawValue: UInt64) { self.rawValue = rawValue }

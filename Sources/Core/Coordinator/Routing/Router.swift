@@ -18,7 +18,11 @@ struct Router: Sendable {
     /// Rises whenever a route may have changed, so that ``LeaderTable`` need not look at every shard after every input.
     private(set) var revision: UInt64 = 0
 
-    init(shards: [ShardID]) { hints = GroupTable(shards: shards) { _ in nil } }
+    /// - Parameter seed: a random number, from which the ids of calls start.
+    init(shards: [ShardID], seed: UInt64) {
+        hints = GroupTable(shards: shards) { _ in nil }
+        lastID = seed / 2
+    }
 
     /// The last known leader of the group.
     func leader(of key: GroupKey) -> NodeID? { hints[key]?.node }
@@ -76,7 +80,7 @@ struct Router: Sendable {
     private var open: [CallID: Call] = [:]
     /// Hundreds of leaders may change at once, and each change must not search all calls.
     private var openByGroup: [GroupKey: Set<CallID>] = [:]
-    private var lastID: UInt64 = 0
+    private var lastID: UInt64
 
     var hasRoom: Bool { open.count < Limits.callsUnderWay }
 

@@ -32,10 +32,11 @@ package final class ForwardedCalls: Sendable {
     }
 
     private struct State {
-        var last: UInt64 = 0
+        /// Starts at random, because a peer may still answer a call from before a restart.
+        var last: UInt64 = .random(in: 0...(.max / 2))
         var waiting: [CallNumber: Waiting] = [:]
         var served: [Served: Serving] = [:]
-        /// Distinguishes calls with the same number. A restarted node numbers its calls from 1 again.
+        /// Distinguishes calls with the same number. After a restart, an older program numbers its calls from 1 again.
         var turn: UInt64 = 0
         /// Total body size of the calls being served.
         var servedBytes = 0

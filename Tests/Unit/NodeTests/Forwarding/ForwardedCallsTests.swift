@@ -50,6 +50,28 @@ struct ForwardedCallsTests {
         }
     }
 
+    @Test(
+        "the answer to a call from before a restart is not taken for that of a new call", .needsRealNodes,
+        .timeLimit(.minutes(1)))
+    func answerFromBeforeRestart() async throws {
+        let numbers = Log<CallNumber>()
+        _ = await ForwardedCalls().forward(to: "n2", within: .seconds(15)) { number in
+            numbers.note(number)
+            return false
+        } onCancel: { _ in
+        }
+        let earlier = try #require(numbers.all.first)
+        let answer = await forward(15) { [calls] number in
+            calls.take(.answered(status: 204, headers: [], contentType: nil, body: []), to: earlier, from: "n2")
+            calls.take(.answered(status: 404, headers: [], contentType: nil, body: []), to: number, from: "n2")
+            return true
+        }
+        guard case .answered(404, _, _, _) = answer else {
+            Issue.record("it is \(answer)")
+            return
+        }
+    }
+
     @Test("a call whose answer is lost ends at its timeout, not before", .needsRealNodes, .timeLimit(.minutes(1)))
     func answerLost() async {
         let answer = await forward(3) { [calls] _ in
