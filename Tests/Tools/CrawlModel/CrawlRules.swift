@@ -193,13 +193,23 @@ package struct CrawlRules {
         let listed = certain(account.outgoing.filter { $0.validTo == nil }.map(\.other))
         let missed = listed.filter { other in
             (1...Island.maxDepth).contains(Island.depth(of: other))
-                && !CrawlService.allCases.allSatisfy { all[other]?.tasks?[$0.rawValue] == "done" }
+                && !CrawlService.allCases.allSatisfy { isChecked(other, all[other] ?? Account(), for: $0) }
         }
         let isMarked = account.tasks?.values.contains { $0 != "unmarked" } ?? false
         return expect(missed.isEmpty, .discovery, "\(name) lists \(missed), who were not checked")
             + expect(
                 !isMarked || Island.depth(of: name) <= Island.maxDepth, .discovery,
                 "\(name) was marked beyond maxDepth")
+    }
+
+    /// A user that a revert has withdrawn gets a new task when a list names it again. That task is withdrawn too if an
+    /// undo brings the user's verdict back first.
+    private func isChecked(_ name: String, _ account: Account, for service: CrawlService) -> Bool {
+        let state: String? = account.tasks?[service.rawValue]
+        guard state == "unmarked", mayBeWithdrawn(name) else { return state == "done" }
+        let leases: [String] = account.history(service).last { $0.validTo == nil }?.leases ?? []
+        return !ledger.possiblyReverted.isDisjoint(
+            with: leases.compactMap { ledger.report(about: name, under: $0)?.client })
     }
 
     /// The names that nobody tried to delete, sorted.

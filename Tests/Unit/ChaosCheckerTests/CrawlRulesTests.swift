@@ -126,6 +126,20 @@ struct CrawlRulesTests {
         #expect(finds(.discovery, "maxDepth") { $0.accounts["g_0_3_0"] = Account(tasks: ["crawl-lists": "done"]) })
     }
 
+    @Test("a listed user may be unmarked only if an undo has brought its verdict back")
+    mutating func verdictOfUndoneRevert() {
+        (ledger.reverted, ledger.possiblyReverted) = ([], [liar])
+        ledger.reports[kept] = [.init(service: .verdicts, client: liar, lease: "back", verdict: "dm", related: [])]
+        accounts[kept]?.tasks?["crawl-verdicts"] = "unmarked"
+        accounts[kept]?.verdicts = [
+            .init(service: "crawl-verdicts", verdict: "dm", leases: ["back"], validFrom: 35, validTo: nil)
+        ]
+        #expect(found == [])
+        #expect(finds(.discovery, "not checked") { $0.accounts[kept]?.verdicts[0].validTo = 50 })
+        #expect(finds(.discovery, "not checked") { $0.ledger.reports[kept]?[0].client = honest })
+        #expect(finds(.discovery, "not checked") { $0.ledger.reports[seed]?[1].related = [] })
+    }
+
     @Test("a lie stays, nothing comes back, nobody checks again, or an undo has no effect")
     mutating func revert() {
         #expect(finds(.revert, "came back") { $0.accounts[seed]?.verdicts.remove(at: 2) })

@@ -6,7 +6,8 @@ import Values
 /// Whatever gives or takes a reason only notes the owner: a stop, a new run, a deleted dataset, a revert, a found path. The
 /// review then withdraws a task that has no reason, and gives a crawl the task that it lacks. A leased task cannot be taken
 /// back, so it is reviewed again when its lease ends.
-struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesDatasets, UsesGraph {
+struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesDatasets, UsesGraph
+{
     /// What has changed for an owner. Each case includes the work of those before it.
     enum Scope: Comparable {
         /// Its task may have lost its reason.
@@ -71,11 +72,25 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesDatasets, U
     private func withdraw(_ check: LatestCheck) throws {
         guard let task = check.task, context.rules.withdrawsTasksWithoutReason else { return }
         guard task.state != .leased else { return try graph.reviewLeases(upTo: leases.lastNumber) }
+        if try finishIfDecided(task, check) { return }
         try withdrawAndRecount(task, of: check.user)
 
         let stoppers = check.paths.compactMap { paths.stopper(of: $0, in: check.service) }
         guard try !stoppers.isEmpty && reasons.lacksResult(check) else { return }
         for service in stoppers { try graph.crawl.park(check.user.uid, by: service, isStopped: true) }
+    }
+
+    /// An undo leaves a leased task open, although it brings the task's verdict back. That task is done, not withdrawn.
+    private func finishIfDecided(_ task: TaskStatus, _ check: LatestCheck) throws -> Bool {
+        guard check.findings.decision != nil, case (var bucket, let position)? = task.bucket else { return false }
+        let current = try observations.currentVerdict(upTo: task.key, service: check.service.name)
+        guard current.isOfLatestTask, let verdict = current.verdict else { return false }
+
+        bucket[position] = .verdict(verdict)
+        queues.move(1, from: task.state, to: .done, in: check.service.name)
+        try buckets.save(&bucket)
+        datasets.noteChange(ofUser: check.user.uid)
+        return true
     }
 
     // MARK: Counts

@@ -135,6 +135,32 @@ struct WithdrawalTests {
         #expect(try waiting() == ["seed"])
     }
 
+    @Test("a task whose result comes back during a lease is done when that ends", arguments: [false, true])
+    func I26_undoneDuringLease(expires: Bool) throws {
+        try list("seed", ["one": nil], by: crawl.ann)
+        try release(lease("one", to: crawl.eve), of: crawl.eve, rows: [Crawl.part("one", [])])
+        let revert = try shards.revert(crawl.eve)
+        let held = try lease("one", to: crawl.ann)
+        try shards.undo(revert)
+        if expires { try shards.expire(held) } else { try release(held, of: crawl.ann) }
+        try settle()
+        try expectRightCounts(waiting: 0, unmarked: 0)
+        #expect(try shards.counts(.followings).done == 2)
+    }
+
+    @Test("a user that was discovered anew is not read again once an undo has brought its result back")
+    func I26_undoneAfterNewDiscovery() throws {
+        try list("seed", ["one": nil], by: crawl.eve)
+        try release(lease("one", to: crawl.eve), of: crawl.eve, rows: [Crawl.part("one", [])])
+        try settle()
+        let revert = try shards.revert(crawl.eve)
+        try list("seed", ["one": nil], by: crawl.ann)
+        #expect(try waiting() == ["one"])
+        try shards.undo(revert)
+        try expectRightCounts(waiting: 0, unmarked: 1)
+        #expect(try shards.believed("one") == [.listed])
+    }
+
     @Test("a later list discovers a withdrawn user, with the budget that the revert has given back")
     func N15_budget() throws {
         let junk = Dictionary(uniqueKeysWithValues: Crawl.names(0..<5000).map { ($0, String?.none) })
