@@ -256,7 +256,7 @@ struct ScenarioTests {
     /// The crawl itself fails if it has tested too little.
     @Test("relations, discovery, deletions and reverts survive failures")
     func crawl() throws {
-        try Seeds.each(2, from: 10_001, failedOnce: [1_959_235_472]) { seed in
+        try Seeds.each(2, from: 10_001, failedOnce: [1_959_235_472, 700_055]) { seed in
             _ = try run(.crawl, seed: seed, atLeast: Floor(grants: 20, reports: 0))
         }
     }

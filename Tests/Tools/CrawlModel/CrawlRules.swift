@@ -188,9 +188,11 @@ package struct CrawlRules {
                 "\(name) was deleted and is there")
     }
 
-    /// Everyone in a current list was checked for every service, and nobody beyond the greatest depth was marked.
+    /// Everyone in a current list was checked for every service, and nobody beyond the greatest depth was marked. The list of
+    /// a user that a revert has withdrawn leads nowhere, until another list names that user.
     private func checkDiscovery(_ name: String, _ account: Account, _ all: [String: Account]) -> [CrawlViolation] {
-        let listed = certain(account.outgoing.filter { $0.validTo == nil }.map(\.other))
+        let leadsOn = account.incoming.contains { $0.validTo == nil } || !mayBeWithdrawn(name)
+        let listed = leadsOn ? certain(account.outgoing.filter { $0.validTo == nil }.map(\.other)) : []
         let missed = listed.filter { other in
             (1...Island.maxDepth).contains(Island.depth(of: other))
                 && !CrawlService.allCases.allSatisfy { isChecked(other, all[other] ?? Account(), for: $0) }

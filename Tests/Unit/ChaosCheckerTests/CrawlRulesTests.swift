@@ -140,6 +140,15 @@ struct CrawlRulesTests {
         #expect(finds(.discovery, "not checked") { $0.ledger.reports[seed]?[1].related = [] })
     }
 
+    @Test("a list may lead nowhere only if a reverted list has brought its owner, and no current one names it")
+    mutating func listOfWithdrawnUser() {
+        accounts[kept]?.outgoing = [.init(other: "g_0_2_0", lease: "own", validFrom: 35, validTo: nil)]
+        #expect(finds(.discovery, "g_0_2_0") { _ in })
+        accounts[kept]?.incoming[0].validTo = 30
+        #expect(!finds(.discovery, "g_0_2_0") { _ in })
+        #expect(finds(.discovery, "g_0_2_0") { $0.ledger.reports[seed]?[1].related = [] })
+    }
+
     @Test("a lie stays, nothing comes back, nobody checks again, or an undo has no effect")
     mutating func revert() {
         #expect(finds(.revert, "came back") { $0.accounts[seed]?.verdicts.remove(at: 2) })
