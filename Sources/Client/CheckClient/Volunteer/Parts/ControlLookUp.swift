@@ -1,57 +1,33 @@
 import Values
 
-/// A look-up of an account that a working program answers, after several runs have failed in a row.
-///
-/// If it fails too, the program is probably down. If it passes, that only permits further tries: the answer may come from a
-/// cache, or the leased accounts may differ from it. The result is not reported.
+/// A look-up that a working program answers quickly. It is made after several failed runs, and is not reported.
 struct ControlLookUp: Sendable {
-    struct Account: Sendable {
-        let user: UserReference
-        /// Set if its list is asked for.
-        let listService: ListService?
-    }
-
-    private enum State: Sendable { case notNeeded, due, underWay, passed, failed }
-
     /// The name of its run, which belongs to no lease.
     static let run: String = "control"
 
-    /// Any result resets it.
-    private var state: State = .notNeeded
-    /// The account that the program has answered last, or else one that everybody knows. A list must be known to be short.
-    private(set) var account: Account?
+    let user: UserReference
+    /// Set if the user's list is asked for.
+    let listService: ListService?
 
-    var isDue: Bool { state == .due }
-    /// Whether a run has begun whose answer still matters.
-    var isUnderWay: Bool { state == .underWay }
-    var isPending: Bool { isDue || isUnderWay }
-    var hasPassed: Bool { state == .passed }
-    var hasFailed: Bool { state == .failed }
-    var suggestsOutage: Bool { isPending || hasFailed }
-
-    /// - Parameter failed: an account on which the program has failed. It tells the platform and the kind of result.
-    mutating func request(after failed: Account) {
-        if account == nil, failed.listService == nil {
-            let platform = ScreenName(failed.user.screenName)?.platform ?? .x
-            account = Account(user: platform.ownAccount, listService: nil)
+    /// Asks again for a result of a lease. `nil` for a list that may take long or cost much.
+    init?(repeating result: CheckResult, in lease: HeldLease) {
+        guard let user = lease.beingChecked[result.screenName.lowercased()] else { return nil }
+        if let list = result.list {
+            let length = (lease.lists[user.screenName]?.count ?? 0) + list.related.count
+            guard result.verdict == .listed, length <= Limits.usersOfControlList else { return nil }
         }
-        if account != nil, !isPending { state = .due }
+        (self.user, listService) = (user, lease.listService)
     }
 
-    mutating func begin() { state = .underWay }
+    /// Asks for the verdict on the own account of a user's platform.
+    init(onPlatformOf user: UserReference) {
+        let platform = ScreenName(user.screenName)?.platform ?? .x
+        (self.user, listService) = (platform.ownAccount, nil)
+    }
 
     func isAnswered(by result: CheckResult) -> Bool {
-        guard isUnderWay, let account, result.screenName.lowercased() == account.user.screenName.lowercased() else {
-            return false
-        }
-        return result.isFinal && (result.list == nil) == (account.listService == nil)
-    }
-
-    mutating func end(hasPassed: Bool) { state = hasPassed ? .passed : .failed }
-
-    mutating func noteResult(for answered: Account?) {
-        state = .notNeeded
-        account = answered ?? account
+        let isOfSameKind = (result.list == nil) == (listService == nil)
+        return result.isFinal && isOfSameKind && result.screenName.lowercased() == user.screenName.lowercased()
     }
 }
 

@@ -168,7 +168,7 @@ extension HeldLease {
 
     /// Whether a result is more likely to come from a new lease than from this one.
     func isUnpromising(for checker: CheckerHealth) -> Bool {
-        let isSampled = checker.samplesLeases && suspects.failuresAlone.count >= Limits.triesOfSampledLease
+        let isSampled = checker.failedRuns.samplesLeases && suspects.failuresAlone.count >= Limits.triesOfSampledLease
         return hasOnlySuspects || (isSampled && !isChecked)
     }
 
@@ -248,8 +248,7 @@ extension HeldLease {
     }
 
     /// See ``Suspects/noteFailure(leaving:of:now:)``.
-    mutating func noteFailure(leaving users: [UserReference], of run: RunSchedule.Run, now: Double) -> Suspects.Record?
-    {
+    mutating func noteFailure(leaving users: [UserReference], of run: RunSchedule.Run, now: Double) {
         suspects.noteFailure(leaving: users, of: run, now: now)
     }
 

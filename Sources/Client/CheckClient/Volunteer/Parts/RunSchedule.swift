@@ -16,7 +16,14 @@ struct RunSchedule: Sendable {
         /// When a program that has answered everything is stopped.
         fileprivate var cancelAt: Double?
 
+        var hasOneUser: Bool { users.count == 1 }
+
         func names(in lease: String) -> [String] { users.filter { $0.lease == lease }.map { $0.user.screenName } }
+
+        /// The users after the last one that a program has answered.
+        func unreached(among unanswered: [UserReference]) -> ArraySlice<UserReference> {
+            unanswered.suffix(zip(unanswered.reversed(), users.reversed()).prefix { $0 == $1.user }.count)
+        }
     }
 
     let kind: CheckerKind
@@ -28,7 +35,7 @@ struct RunSchedule: Sendable {
     private(set) var window: LookupWindow
     /// The earliest start of the next concurrent run that keeps the pace.
     private var nextTurn: Double = 0
-    private(set) var checker: CheckerHealth
+    private(set) var checker: CheckerHealth = CheckerHealth()
     /// Whether look-ups were counted or settled since the work was last saved.
     private var hasChanged: Bool = false
 
@@ -36,7 +43,6 @@ struct RunSchedule: Sendable {
         self.configuration = configuration
         kind = configuration.checkerKind
         window = LookupWindow(speed: configuration.speed)
-        checker = CheckerHealth(secondsPerLookUp: window.seconds / Double(window.capacity))
     }
 
     var isIdle: Bool { runs.isEmpty }
@@ -64,19 +70,23 @@ struct RunSchedule: Sendable {
 
     private func nextOfProgram(from choice: RunChoice, in agenda: inout Agenda) -> RunPlan? {
         // A trial has few tries, so each waits for the outcome of the one before.
-        guard runs.count < (checker.failureOfTrial == nil ? configuration.workers : 1) else { return nil }
+        let failed = checker.failedRuns
+        guard runs.count < (failed.failureOfTrial == nil ? configuration.workers : 1) else { return nil }
         let now = agenda.now
-        if checker.control.isDue, let control = checker.control.account, runs[ControlLookUp.run] == nil {
+        if let control = failed.dueControl, runs[ControlLookUp.run] == nil {
             guard choice.available > 0, agenda.isDue(max(checker.restUntil, window.nextMoment(now: now))) else {
                 return nil
             }
             return RunPlan([(ControlLookUp.run, control.user)])
         }
 
+        let pauseEnd = failed.nextRunAt(secondsPerLookUp: window.seconds / Double(window.capacity))
         for lease in order(of: choice.leases) where now < lease.deadline && runs[lease.id] == nil {
             // Lists that cannot be reported would soon pause all runs.
             guard !lease.isCutOff || !lease.hasLists else { continue }
-            guard let start = lease.nextRun(of: checker), agenda.isDue(max(start, checker.nextRunAt)) else { continue }
+            guard let start = lease.nextRun(of: checker), agenda.isDue(max(start, pauseEnd, checker.restUntil)) else {
+                continue
+            }
             let wanted = min(lease.sizeOfNextRun, checker.largestRun, choice.available)
             let count = min(wanted, window.available(now: now))
             let isWorthStarting = count > 0 && !window.opensSoon(now: now)
@@ -92,7 +102,7 @@ struct RunSchedule: Sendable {
     /// After a failure, the leases that are most likely to give a result come first. Those in which every user has failed
     /// take turns, because one of them may have failed only in an outage.
     private func order(of leases: [HeldLease]) -> [HeldLease] {
-        guard checker.failedRuns != nil else { return leases }
+        guard checker.failedRuns.count > 0 else { return leases }
         func rank(_ lease: HeldLease) -> (failedUsers: Int, dueAt: Double) {
             (lease.hasOnlySuspects ? .max : lease.suspects.failuresAlone.count, lease.nextRun(of: checker) ?? .infinity)
         }
@@ -203,19 +213,19 @@ struct RunSchedule: Sendable {
     /// Runs that fail together count as one failure.
     func isFirstToFail(_ run: Run) -> Bool { checker.failures <= run.earlierFailures }
 
-    mutating func noteSuccess(of name: String, on account: ControlLookUp.Account? = nil, now: Double) {
-        checker.succeeded(inRunOf: runs[name]?.startedAt ?? now, on: account)
+    mutating func noteSuccess(of name: String, control: ControlLookUp? = nil, now: Double) {
+        checker.succeeded(inRunOf: runs[name]?.startedAt ?? now, control: control)
     }
 
     mutating func takeControlResult(_ result: CheckResult, now: Double) {
-        guard checker.control.isAnswered(by: result) else { return }
+        guard checker.failedRuns.controlUnderWay?.isAnswered(by: result) == true else { return }
         checker.endControl(hasPassed: true, now: now)
         noteLastResult(for: ControlLookUp.run, now: now)
     }
 
     mutating func failControl(now: Double) { checker.endControl(hasPassed: false, now: now) }
-    mutating func noteFailedRun(_ reason: String, on account: ControlLookUp.Account?, now: Double) {
-        checker.noteFailedRun(reason, on: account, now: now)
+    mutating func noteFailedRun(_ reason: String, on user: UserReference?, isForLists: Bool, now: Double) {
+        checker.noteFailedRun(reason, on: user, isForLists: isForLists, now: now)
     }
     mutating func noteHang() { checker.noteHang() }
     mutating func noteChargedFailure() { checker.noteChargedFailure() }

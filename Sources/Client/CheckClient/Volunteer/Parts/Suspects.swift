@@ -8,7 +8,9 @@ struct Suspects: Sendable {
     struct Record: Sendable {
         fileprivate(set) var count: Int = 0
         fileprivate let firstAt: Double
-        fileprivate var lastAt: Double
+        fileprivate var lastAt: Double = -.infinity
+
+        fileprivate mutating func add(now: Double) { (count, lastAt) = (count + 1, now) }
 
         /// Whether the checker may have been down all the time.
         ///
@@ -37,29 +39,18 @@ struct Suspects: Sendable {
     /// A user that was given back before gets only its last attempt, at once.
     mutating func recall(_ user: UserReference, now: Double) {
         largestRun[user] = 1
-        failuresAlone[user] = Record(count: Limits.attemptPauses.inDoubt.count, firstAt: now, lastAt: -.infinity)
+        failuresAlone[user] = Record(count: Limits.attemptPauses.inDoubt.count, firstAt: now)
     }
 
     /// - Parameter unanswered: the users that the run has left without a result.
-    /// - Returns: the user's failures so far, if the run had only one user.
-    mutating func noteFailure(leaving unanswered: [UserReference], of run: RunSchedule.Run, now: Double) -> Record? {
-        let unreached = Self.unreached(unanswered, of: run.users.map(\.user))
-        let limit = unreached.count > Limits.usersOfFirstRun ? Limits.usersOfFirstRun : 1
-        for user in unreached { largestRun[user] = limit }
-        // The checker has gone on after these, so each is a failure of its own.
-        for user in unanswered.dropLast(unreached.count) {
+    mutating func noteFailure(leaving unanswered: [UserReference], of run: RunSchedule.Run, now: Double) {
+        let group = run.hasOneUser ? [] : run.unreached(among: unanswered)
+        for user in group { largestRun[user] = group.count > Limits.usersOfFirstRun ? Limits.usersOfFirstRun : 1 }
+
+        // Each other user has failed by itself. If the run went on after it, the run's own results came after the failure.
+        for user in unanswered.dropLast(group.count) {
             largestRun[user] = 1
-            failuresAlone[user] = Record(count: 1, firstAt: run.startedAt, lastAt: now)
+            failuresAlone[user, default: Record(firstAt: run.hasOneUser ? now : run.startedAt)].add(now: now)
         }
-        guard run.users.count == 1, let user = unanswered.first else { return nil }
-
-        failuresAlone[user, default: Record(firstAt: now, lastAt: now)].count += 1
-        failuresAlone[user]?.lastAt = now
-        return failuresAlone[user]
-    }
-
-    /// The users after the last one that a run has answered.
-    static func unreached(_ unanswered: [UserReference], of run: [UserReference]) -> ArraySlice<UserReference> {
-        unanswered.suffix(zip(unanswered.reversed(), run.reversed()).prefix { $0 == $1 }.count)
     }
 }

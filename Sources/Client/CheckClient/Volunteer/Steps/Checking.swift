@@ -21,10 +21,8 @@ extension Volunteer {
         waits.end(.window, .dailyLimit)
 
         let users = plan.users.map { $0.user }
-        let isControl = name == ControlLookUp.run
-        if let service = isControl
-            ? runs.checker.control.account?.listService : leases[plan.users[0].lease]?.listService
-        {
+        let control = name == ControlLookUp.run ? runs.checker.failedRuns.control : nil
+        if let service = control?.listService ?? leases[plan.users[0].lease]?.listService {
             agenda.emit(.list(run: name, ListJob(service: service, users: users, page: plan.page)))
         } else {
             agenda.emit(.check(run: name, users))
@@ -34,7 +32,7 @@ extension Volunteer {
     mutating func take(_ found: CheckResult, for lease: String) {
         guard lease != ControlLookUp.run else { return runs.takeControlResult(found, now: agenda.now) }
 
-        let control = leases[lease].flatMap { Self.control(answeredBy: found, in: $0) }
+        let control = leases[lease].flatMap { ControlLookUp(repeating: found, in: $0) }
         var result = found
         if let profile = found.profile { result.profile = leases[lease]?.wanted(profile, of: found.screenName) }
         spending.keep(result, now: agenda.now)
@@ -45,21 +43,11 @@ extension Volunteer {
         case .refused(let notice): remark(notice, on: lease)
         case .taken(let isPaged):
             // A checker that always crashes in the middle of a list does not work.
-            if result.isFinal { runs.noteSuccess(of: lease, on: control, now: agenda.now) }
+            if result.isFinal { runs.noteSuccess(of: lease, control: control, now: agenda.now) }
             // A list that is never begun costs no page.
             if result.list != nil, !isPaged { counters.outlook.lists += 1 }
             if leases[lease]?.beingChecked.isEmpty == true { runs.noteLastResult(for: lease, now: agenda.now) }
         }
-    }
-
-    /// The account of a result, unless asking for it again may take long or cost much.
-    private static func control(answeredBy result: CheckResult, in lease: HeldLease) -> ControlLookUp.Account? {
-        guard let user = lease.beingChecked[result.screenName.lowercased()] else { return nil }
-        if let list = result.list {
-            let length = (lease.lists[user.screenName]?.count ?? 0) + list.related.count
-            guard result.verdict == .listed, length <= Limits.usersOfControlList else { return nil }
-        }
-        return ControlLookUp.Account(user: user, listService: lease.listService)
     }
 
     mutating func remark(_ notice: VolunteerNotice, on lease: String) {
@@ -111,15 +99,16 @@ extension Volunteer {
     }
 
     private mutating func endControl(failure: String) {
-        guard runs.checker.control.isUnderWay, let unanswered = runs.checker.control.account else { return }
+        guard let unanswered = runs.checker.failedRuns.controlUnderWay else { return }
         counters.crashes += 1
         runs.failControl(now: agenda.now)
         agenda.say(.checkerFailed("\(failure), also on the control account \(unanswered.user.screenName)"))
         guard !runs.isCheckerBroken(now: agenda.now) else { return stop(Self.brokenChecker(failure)) }
 
         let checker = runs.checker
-        if let failed = checker.failedRuns, checker.restUntil >= agenda.now + Limits.shownWaitSeconds {
-            agenda.say(.resting(failures: failed.count, seconds: (checker.restUntil - agenda.now).rounded()))
+        if checker.restUntil >= agenda.now + Limits.shownWaitSeconds {
+            agenda.say(
+                .resting(failures: checker.failedRuns.count, seconds: (checker.restUntil - agenda.now).rounded()))
         }
         for lease in leases.all where checker.seemsDown && !lease.isInRun { giveUp(lease.id) }
     }
@@ -137,10 +126,11 @@ extension Volunteer {
     private mutating func retry(_ users: [UserReference], of run: RunSchedule.Run, in id: String, after failure: String)
     {
         counters.crashes += 1
-        let record = leases.change(id) { $0.noteFailure(leaving: users, of: run, now: agenda.now) } ?? nil
+        leases.change(id) { $0.noteFailure(leaving: users, of: run, now: agenda.now) }
+        let record = run.hasOneUser ? users.first.flatMap { leases[id]?.suspects.failuresAlone[$0] } : nil
         // A result that has come during this run does not make its failure the user's fault.
         let isLastAttempt = record.map { $0.nextAttempt(workedAt: run.workedAt) == nil } ?? false
-        if let record, isLastAttempt, !runs.checker.control.suggestsOutage {
+        if let record, isLastAttempt, !runs.checker.failedRuns.suggestsOutage {
             giveBack(users[0], of: id, after: failure, isInDoubt: record.isInDoubt(workedAt: run.workedAt))
         } else {
             leases.change(id) { $0.retry(users) }
@@ -148,8 +138,7 @@ extension Volunteer {
             agenda.say(.checkerFailed(isRepeated ? "\(failure), again on \(users[0].screenName)" : failure))
         }
 
-        let failed = users.first.map { ControlLookUp.Account(user: $0, listService: leases[id]?.listService) }
-        runs.noteFailedRun(failure, on: failed, now: agenda.now)
+        runs.noteFailedRun(failure, on: users.first, isForLists: leases[id]?.hasLists == true, now: agenda.now)
         guard !runs.isCheckerBroken(now: agenda.now) else { return stop(Self.brokenChecker(failure)) }
         makeRoom(after: failure)
     }
@@ -159,7 +148,7 @@ extension Volunteer {
         let checker = runs.checker
         let held = leases.withoutStranded(now: agenda.now)
         guard leases.all.count >= requests.cap, held.allSatisfy({ $0.isUnpromising(for: checker) }),
-            checker.mayMakeRoom(now: agenda.now), let oldest = held.first(where: { !$0.isInRun })
+            checker.failedRuns.mayMakeRoom(now: agenda.now), let oldest = held.first(where: { !$0.isInRun })
         else { return }
 
         for user in oldest.waiting where oldest.suspects.failuresAlone[user] != nil {
@@ -177,8 +166,8 @@ extension Volunteer {
     /// Ends a trial for which the cluster has no further user, unless a control permits it to wait for some. A failure on
     /// a single user is too little evidence.
     mutating func stopIfTrialIsOver() {
-        let checker = runs.checker
-        guard let failure = checker.failureOfTrial, !checker.control.isPending, !checker.control.hasPassed,
+        let failed = runs.checker.failedRuns
+        guard let failure = failed.failureOfTrial, !failed.mayWaitForAccounts,
             leases.all.allSatisfy(\.hasOnlySuspects), leases.all.reduce(0, { $0 + $1.unchecked }) > 1
         else { return }
         stop(Self.brokenChecker(failure))
@@ -214,7 +203,7 @@ extension Volunteer {
 
     private mutating func skipCause(ofHanging run: RunSchedule.Run, in id: String, _ failure: String) {
         let left = takeBackUsers(of: run, in: id)
-        let cause = Suspects.unreached(left, of: run.users.map(\.user)).first ?? left.first
+        let cause = run.unreached(among: left).first ?? left.first
         leases.change(id) { lease in
             lease.noteHang()
             lease.retry(left.filter { $0 != cause })

@@ -228,7 +228,7 @@ extension Volunteer {
 
         if spending.isUsedUp {
             guard leases.isEmpty, !requests.isUnderWay else { return }
-            if let failure = runs.checker.failureOfTrial { return finish(Self.brokenChecker(failure)) }
+            if let failure = runs.checker.failedRuns.failureOfTrial { return finish(Self.brokenChecker(failure)) }
             agenda.say(.limitReached(users: configuration.limit ?? spending.lookUps))
             finish(.stopped)
         } else if let reopening = spending.reopening(now: agenda.now) {
