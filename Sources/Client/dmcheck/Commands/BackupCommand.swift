@@ -10,8 +10,8 @@ struct BackupCommand: AsyncParsableCommand {
         discussion: """
             Each shard is copied at one point in time, with every write that was acknowledged by then. The address of \
             one node is enough. The file is verified before it gets its final name. In a pipe, check the exit status: \
-            after a failure, the output is not a usable backup. If a dataset is replaced meanwhile, a backup into a \
-            file starts again, and one into a pipe fails.
+            after a failure, the output is not a usable backup. If a dataset is replaced or a shard's leader changes \
+            meanwhile, a backup into a file tries again, and one into a pipe fails.
 
             In a folder, the file is named after the cluster and the time. With --keep, older files of that cluster \
             are deleted once the new one is verified.

@@ -106,6 +106,21 @@ struct CheckerWatchTests {
         #expect(world.begun.last == "b")
     }
 
+    @Test("a checker that never answers ends the volunteer with its third lease")
+    func neverAnswersThreeLeases() {
+        var world = VolunteerWorld.working()
+        for id in ["a", "b", "c"] {
+            #expect(world.outcome == nil)
+            world.answer(world.grant(world.lease(id, users: 10)))
+            world.pass(801)
+            world.answer(VolunteerWorld.refusal("conflict", 409), to: .renew)
+            world.pass(395)
+            world.endRun(id)
+            world.answer(id == "c" ? .givenBack : .received(Receipt(accepted: 0, remaining: 0, state: "released")))
+        }
+        #expect("\(world.outcome as Any)".contains("does not give a single result: it does not answer"))
+    }
+
     @Test("a checker that goes silent is stopped after one lease length, and goes on without the user that it hung on")
     func fallsSilent() {
         var world = holding(10)

@@ -2,7 +2,7 @@ import Values
 
 /// The checker's recent results and failures. They decide how many users it gets, and when it rests.
 struct CheckerHealth: Sendable {
-    /// Failures since its last result that no account explains: a platform's errors, hangs, and failed controls.
+    /// Failures in a row that no account explains: a platform's errors, hangs, and failed controls.
     private(set) var failures: Int = 0
     /// Those among them that may have cost money.
     private(set) var chargedFailures: Int = 0
@@ -16,9 +16,12 @@ struct CheckerHealth: Sendable {
     private var results: Int = 0
 
     /// Whether it has answered a leased account since the program started. Until then it is on trial.
-    var hasWorked: Bool { workedAt.isFinite }
+    var hasWorked: Bool { !failedRuns.isTrial }
 
-    var hasFailedTrial: Bool { failedRuns.hasUsedUpTrial || (!hasWorked && failures >= Limits.checkerFailures) }
+    /// Whether a program on trial has failed or hung too often.
+    var hasFailedTrial: Bool {
+        !hasWorked && (failedRuns.count >= failedRuns.limitOfTrial || failures >= Limits.checkerFailures)
+    }
 
     /// Whether it has failed for so long that the leases go back.
     var seemsDown: Bool { failures >= Limits.failuresBeforeRelease }

@@ -8,7 +8,7 @@ struct FailedRuns: Sendable {
     private enum ControlState: Sendable { case notAsked, due, underWay, passed, failed }
 
     /// Whether no result has come before them.
-    private let isTrial: Bool
+    let isTrial: Bool
     private(set) var count: Int = 0
     private var lastReason: String?
     /// The first failure, or the first run after a long time without one.
@@ -18,7 +18,7 @@ struct FailedRuns: Sendable {
     private(set) var control: ControlLookUp?
     private var controlState: ControlState = .notAsked
 
-    /// - Parameter control: the latest result that can be asked for again.
+    /// - Parameter control: the look-up that repeats the latest suitable result.
     init(isTrial: Bool, control: ControlLookUp?) { (self.isTrial, self.control) = (isTrial, control) }
 
     // MARK: What is observed
@@ -44,7 +44,7 @@ struct FailedRuns: Sendable {
 
     /// After an outage only failing accounts may be left, so a failed control is repeated after each failure.
     private var needsControl: Bool {
-        guard !isTrial else { return count == Limits.runsBeforeControl.onTrial }
+        guard !isTrial else { return controlState == .notAsked && count >= Limits.runsBeforeControl.onTrial }
         return controlState == .failed || count.isMultiple(of: Limits.runsBeforeControl.usual)
     }
 
@@ -54,16 +54,18 @@ struct FailedRuns: Sendable {
 
     // MARK: Further tries
 
-    /// No account is given back meanwhile, because a cool-down may keep the volunteer from it for an hour.
+    /// Whether a control is awaited or has failed. Accounts are then kept, because a cool-down may keep the volunteer
+    /// from those that it gives back for an hour.
     var suggestsOutage: Bool { awaitsControl || controlState == .failed }
 
-    /// Whether a lease may be given back to make room for other accounts. A short outage is waited out first.
+    /// Whether a lease may be given back to make room for other accounts. After a trial, an outage is waited out first.
     func mayMakeRoom(now: Double) -> Bool {
-        count > 0 && (isTrial || (now >= since + Limits.outageSecondsAtCap && !suggestsOutage))
+        guard !isTrial else { return count > 0 }
+        return now >= since + Limits.outageSecondsAtCap && !suggestsOutage
     }
 
-    /// When the next run may begin. The pause grows with the failures. After a trial it also grows to the spacing that
-    /// `--speed` allows for ever, so that an outage does not use up the look-ups of the time after it.
+    /// When the next run may begin. The pause grows with the failures. After a trial it also grows to the average spacing
+    /// of `--speed`, so that an outage does not use up the look-ups of the time after it.
     func nextRunAt(secondsPerLookUp: Double) -> Double {
         let (shortest, perFailure, longest) = Limits.retrySeconds
         let usual = min(max(shortest, Double(count) * perFailure), longest)
@@ -73,10 +75,12 @@ struct FailedRuns: Sendable {
 
     // MARK: The trial
 
+    /// The reason of the latest failure, if the program is on trial.
     var failureOfTrial: String? { isTrial ? lastReason : nil }
 
-    var hasUsedUpTrial: Bool {
-        isTrial && count >= (controlState == .failed ? Limits.runsOfTrial.afterFailedControl : Limits.runsOfTrial.most)
+    /// The number of failed runs that ends a trial.
+    var limitOfTrial: Int {
+        controlState == .failed ? Limits.runsOfTrial.afterFailedControl : Limits.runsOfTrial.most
     }
 
     /// Whether a trial goes on when the cluster has no further account for it.

@@ -248,7 +248,8 @@ extension HeldLease {
     }
 
     /// See ``Suspects/noteFailure(leaving:of:now:)``.
-    mutating func noteFailure(leaving users: [UserReference], of run: RunSchedule.Run, now: Double) {
+    mutating func noteFailure(leaving users: [UserReference], of run: RunSchedule.Run, now: Double) -> Suspects.Record?
+    {
         suspects.noteFailure(leaving: users, of: run, now: now)
     }
 

@@ -16,8 +16,6 @@ struct RunSchedule: Sendable {
         /// When a program that has answered everything is stopped.
         fileprivate var cancelAt: Double?
 
-        var hasOneUser: Bool { users.count == 1 }
-
         func names(in lease: String) -> [String] { users.filter { $0.lease == lease }.map { $0.user.screenName } }
 
         /// The users after the last one that a program has answered.
@@ -69,8 +67,8 @@ struct RunSchedule: Sendable {
     }
 
     private func nextOfProgram(from choice: RunChoice, in agenda: inout Agenda) -> RunPlan? {
-        // A trial has few tries, so each waits for the outcome of the one before.
         let failed = checker.failedRuns
+        // A trial has few tries, so each waits for the outcome of the one before.
         guard runs.count < (failed.failureOfTrial == nil ? configuration.workers : 1) else { return nil }
         let now = agenda.now
         if let control = failed.dueControl, runs[ControlLookUp.run] == nil {

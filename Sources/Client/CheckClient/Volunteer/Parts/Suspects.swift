@@ -6,11 +6,9 @@
 struct Suspects: Sendable {
     /// The failures on one user.
     struct Record: Sendable {
-        fileprivate(set) var count: Int = 0
+        let count: Int
         fileprivate let firstAt: Double
-        fileprivate var lastAt: Double = -.infinity
-
-        fileprivate mutating func add(now: Double) { (count, lastAt) = (count + 1, now) }
+        fileprivate let lastAt: Double
 
         /// Whether the checker may have been down all the time.
         ///
@@ -39,18 +37,27 @@ struct Suspects: Sendable {
     /// A user that was given back before gets only its last attempt, at once.
     mutating func recall(_ user: UserReference, now: Double) {
         largestRun[user] = 1
-        failuresAlone[user] = Record(count: Limits.attemptPauses.inDoubt.count, firstAt: now)
+        failuresAlone[user] = Record(count: Limits.attemptPauses.inDoubt.count, firstAt: now, lastAt: -.infinity)
     }
 
     /// - Parameter unanswered: the users that the run has left without a result.
-    mutating func noteFailure(leaving unanswered: [UserReference], of run: RunSchedule.Run, now: Double) {
-        let group = run.hasOneUser ? [] : run.unreached(among: unanswered)
-        for user in group { largestRun[user] = group.count > Limits.usersOfFirstRun ? Limits.usersOfFirstRun : 1 }
+    /// - Returns: the user's failures so far, if the run had only one user.
+    mutating func noteFailure(leaving unanswered: [UserReference], of run: RunSchedule.Run, now: Double) -> Record? {
+        guard run.users.count > 1 else { return unanswered.first.map { suspect($0, since: now, now: now) } }
 
-        // Each other user has failed by itself. If the run went on after it, the run's own results came after the failure.
-        for user in unanswered.dropLast(group.count) {
-            largestRun[user] = 1
-            failuresAlone[user, default: Record(firstAt: run.hasOneUser ? now : run.startedAt)].add(now: now)
-        }
+        let unreached = run.unreached(among: unanswered)
+        let limit = unreached.count > Limits.usersOfFirstRun ? Limits.usersOfFirstRun : 1
+        for user in unreached { largestRun[user] = limit }
+        // The checker has answered others after these, so each is a failure of its own.
+        for user in unanswered.dropLast(unreached.count) { suspect(user, since: run.startedAt, now: now) }
+        return nil
+    }
+
+    @discardableResult
+    private mutating func suspect(_ user: UserReference, since: Double, now: Double) -> Record {
+        let earlier = failuresAlone[user]
+        let record = Record(count: (earlier?.count ?? 0) + 1, firstAt: earlier?.firstAt ?? since, lastAt: now)
+        (failuresAlone[user], largestRun[user]) = (record, 1)
+        return record
     }
 }

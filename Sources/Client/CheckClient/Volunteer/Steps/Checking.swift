@@ -126,8 +126,7 @@ extension Volunteer {
     private mutating func retry(_ users: [UserReference], of run: RunSchedule.Run, in id: String, after failure: String)
     {
         counters.crashes += 1
-        leases.change(id) { $0.noteFailure(leaving: users, of: run, now: agenda.now) }
-        let record = run.hasOneUser ? users.first.flatMap { leases[id]?.suspects.failuresAlone[$0] } : nil
+        let record = leases.change(id) { $0.noteFailure(leaving: users, of: run, now: agenda.now) } ?? nil
         // A result that has come during this run does not make its failure the user's fault.
         let isLastAttempt = record.map { $0.nextAttempt(workedAt: run.workedAt) == nil } ?? false
         if let record, isLastAttempt, !runs.checker.failedRuns.suggestsOutage {
