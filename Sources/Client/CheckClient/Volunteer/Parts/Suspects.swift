@@ -15,11 +15,9 @@ struct Suspects: Sendable {
         /// - Parameter workedAt: see ``CheckerHealth/workedAt``.
         func isInDoubt(workedAt: Double) -> Bool { workedAt < firstAt }
 
-        /// `nil` after the last attempt. Among many failing users, the attempts come late and are fewer.
+        /// `nil` after the last attempt.
         func nextAttempt(workedAt: Double) -> Double? {
-            let isInDoubt = isInDoubt(workedAt: workedAt)
-            let pauses = isInDoubt ? Limits.attemptPauses.inDoubt : Limits.attemptPauses.usual
-            if isInDoubt, lastAt >= firstAt + pauses.reduce(0, +) { return nil }
+            let pauses = isInDoubt(workedAt: workedAt) ? Limits.attemptPauses.inDoubt : Limits.attemptPauses.usual
             return pauses.dropFirst(count - 1).first.map { lastAt + $0 }
         }
     }
@@ -30,7 +28,7 @@ struct Suspects: Sendable {
 
     /// How many of the first users may be in one run.
     func sizeOfNextRun(from waiting: ArraySlice<UserReference>) -> Int {
-        guard !largestRun.isEmpty, let first = waiting.first else { return waiting.count }
+        guard let first = waiting.first else { return 0 }
         return waiting.prefix(largestRun[first] ?? .max).prefix { largestRun[$0] == largestRun[first] }.count
     }
 
