@@ -78,8 +78,8 @@ struct RecordedFramesTests {
         var lines = try (history() + extremes + [.found(registry), .found(Registry())] + eras(in: registry)).map(entry)
         let ownChecker = ServiceChange(schema: .verdict, settings: [.init(name: .ownChecker, value: 1)])
         lines.append(try entry(.putService(#require(ServiceName("own")), ownChecker)))
-        lines += try crawlOrders(in: registry).map(entry)
-        for message in try messages(registry) + crawlAnswers {
+        lines += try (crawlOrders(in: registry) + nextMonth(in: registry)).map(entry)
+        for message in try messages(registry) + crawlAnswers + portWarnings {
             #expect("\(try PeerMessage(encoded: message.encoded()))" == "\(message)")
             lines.append(line(message, message.encoded()))
         }
@@ -158,6 +158,29 @@ struct RecordedFramesTests {
         return commands + [.found(later)]
     }
 
+    /// A service that leaves `discoverFor`, next month's crawl, and the registry after each.
+    private func nextMonth(in registry: Registry) throws -> [RegistryCommand] {
+        let (feeder, target) = try (#require(ServiceName("feeder")), #require(ServiceName("target")))
+        func put(_ name: ServiceName, feeding targets: [ServiceName]) -> RegistryCommand {
+            .putService(name, ServiceChange(schema: .users, settings: [], discoverFor: targets))
+        }
+        let changes = [
+            .raiseStateVersion(StateVersion.taskReasons), put(target, feeding: [target]),
+            put(feeder, feeding: [target]), put(feeder, feeding: [feeder]),
+        ]
+        let order = RegistryCommand.steerCrawl(feeder, .discover, freshSince: now)
+        var member = try #require(registry.members.first)
+        member.stateVersion = StateVersion.taskReasons
+        var changed = registry
+        try changed.replay(([.putMember(member)] + changes).map { RegistryEntry(stamp: now, command: $0).encoded() })
+        var continued = changed
+        try continued.replay([RegistryEntry(stamp: now, command: order).encoded()])
+        #expect(changed.service(feeder)?.runs.formerTargets == [target])
+        #expect(continued.service(feeder)?.runs.freshSince == now)
+        #expect(continued.service(target)?.runs.afterFeeder == 1)
+        return [.found(changed), order, .found(continued)]
+    }
+
     /// Commands whose fields are zero, empty, absent or negative.
     private var extremes: [RegistryCommand] {
         var bare = member(NodeID(rawValue: 0), 0)
@@ -190,6 +213,14 @@ struct RecordedFramesTests {
         counts.discovery?.crawl = crawl
         let answers: [CallAnswer] = [.found(.counts(counts)), .registry(.refused(.noCrawl), version: 8)]
         return answers.map { .answer(CallID(rawValue: 77), $0) }
+    }
+
+    private var portWarnings: [PeerMessage] {
+        var report = NodeReport(replicas: [], clockOffsetMilliseconds: 1)
+        report.condition.httpPort.certificateExpiresAt = now
+        report.condition.httpPort.isCertificateExpired = true
+        report.condition.httpPort.proxyWithoutClients = "192.0.2.1"
+        return [.answer(CallID(rawValue: 77), .report(report))]
     }
 
     private func messages(_ registry: Registry) throws -> [PeerMessage] {

@@ -68,6 +68,7 @@ struct PreviousVersionTests {
     func found() {
         let released = [
             "1d2dc0b", "2122aee", "655db8a", "3a332fa", "f487807", "38b482a", "8072633", "25915c2", "a1fddce",
+            "c7d22c1",
         ]
         #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: released))
     }
@@ -141,17 +142,21 @@ private struct Recording: Codable {
         try correctClock(in: world)
         try checkGroups(in: world)
         try noteContacts(in: world)
+        try beginNextMonthsCrawl(in: world)
         let snapshotIndex = log(of: world.shards).count
+        try withdrawTasks(in: world)
         try checkGroupsAgain(in: world)
         try setClockBackByMistake(in: world)
         try world.shards.configure(#require(ServiceName("own"))) { $0.settings.ownChecker = true }
+        try resetClient(in: world)
         let entries = log(of: world.shards)
         for (index, entry) in zip(UInt64(1)..., entries) {
             let outcome = try machine.apply([(index, 1, entry)]).outcomes[0].outcome
             recording.log.append(Exchange(request: Data(entry), answer: Data(outcome.encoded())))
             if index == snapshotIndex { try Data(machine.snapshot()).write(to: version.file("shard.db")) }
         }
-        recording.reads = try (userQueries + datasetQueries(in: world) + contactQueries(in: world)).map {
+        let queries = try userQueries + datasetQueries(in: world) + contactQueries(in: world)
+        recording.reads = try (queries + crawlQueries + personalQueries()).map {
             Exchange(request: Data($0.encoded()), answer: Data(try machine.query($0).encoded()))
         }
         let encoder = JSONEncoder()
@@ -302,6 +307,65 @@ private struct Recording: Codable {
         try edit("amy", in: "people", NoteEdit(text: ""), of: world)
     }
 
+    /// Leaves lists that wait for each reason: next month's crawl without a forgotten seed, a dataset, and an order.
+    private static func beginNextMonthsCrawl(in world: ReachWorld) throws {
+        let shards = world.shards
+        var settings = ServiceSettings()
+        (settings.maxDepth, settings.coolDownSeconds) = (1, 0)
+        try shards.configure(.followings) {
+            $0 = Service(name: .followings, schema: .users, state: .active, settings: settings)
+        }
+        try shards.add(["seed", "wrong"], service: .followings)
+        for _ in 0..<2 { try readLists(in: world) }
+        try shards.steer(.followings, .stop)
+        try shards.apply(.graph(.forgetSeed(name("wrong"), .followings)))
+        shards.advance(seconds: 1)
+        try shards.steer(.followings, .discover, freshSince: shards.now)
+        try readLists(in: world)
+        try shards.addDataset(["member", "ordered", "seed"], as: "lists", ask: [.followings])
+        try shards.apply(.recheck([name("ordered")], Marking(service: .followings, lane: .normal)))
+        try world.settle()
+        let counts = try shards.counts(.followings)
+        #expect(counts.pending + counts.bucketed == 4)
+    }
+
+    /// Takes every reason but the order away, and then continues the crawl.
+    private static func withdrawTasks(in world: ReachWorld) throws {
+        try world.shards.step(.remove(#require(DatasetName("lists"))))
+        try world.shards.steer(.followings, .stop)
+        #expect(try readLists(in: world) == ["ordered"])
+        try world.shards.steer(.followings, .discover)
+        #expect(try readLists(in: world) == ["seed1", "seed2"])
+    }
+
+    /// Reads the lists that wait, and returns their owners. Each has two accounts of its own.
+    @discardableResult
+    private static func readLists(in world: ReachWorld) throws -> [String] {
+        let reader = readers[0]
+        try world.settle()
+        var read: [String] = []
+        for lease in try world.shards.lease(reader, count: 5, service: .followings) {
+            let owners = lease.users.map(\.screenName.folded)
+            let rows = owners.map { Crawl.part($0, ["\($0)1", "\($0)2"]) }
+            try world.shards.apply(.report(lease.id, reader.id, reader.secret, rows: rows, release: false))
+            read += owners
+        }
+        try world.settle()
+        return read.sorted()
+    }
+
+    private static let resetVolunteer = Volunteer(11)
+
+    private static func resetClient(in world: ReachWorld) throws {
+        try world.shards.register(resetVolunteer)
+        let ending = try world.shards.beginUnregister(resetVolunteer.id, by: .operatorResets)
+        guard case .ending(let generation, _) = ending else {
+            Issue.record("the reset gave \(ending)")
+            return
+        }
+        try world.shards.apply(.finishUnregister(resetVolunteer.id, generation: generation))
+    }
+
     private static func readGroups(
         _ members: [[String]], endings: [DatasetGroup.Ending?]? = nil, in world: ReachWorld, as reader: Volunteer
     ) throws {
@@ -352,6 +416,21 @@ private struct Recording: Codable {
         ]
         let others: [DatasetQuery] = [.chosenRows(id, [0, 2]), .reach(.offer(readers[0].id, allGroups: true))]
         return (contacts.map(DatasetQuery.contacts) + others).map { .dataset($0) }
+    }
+
+    private static var crawlQueries: [Query] {
+        [.counts(.followings), .dataset(.askedLists(.followings, asOf: nil, Page(limit: 300)))]
+            + ["seed", "wrong"].map { .account(.seed(name($0), .followings)) }
+    }
+
+    private static func personalQueries() throws -> [Query] {
+        let page = Page(limit: 300)
+        let queries: [PersonalDataQuery] = try [
+            .user(name("amy.example")), .rows(of: name("amy.example"), page), .listEntries(of: name("seed"), page),
+            .listEntriesNaming(AccountLabels(names: [name("seed1")], account: nil), page),
+            .roles(of: AccountLabels(names: [name("me.example")], account: ReachWorld.id("me"))),
+        ]
+        return queries.map { .personalData($0) } + [.client(resetVolunteer.id)]
     }
 
     private static var userQueries: [Query] {

@@ -34,8 +34,8 @@ struct RecordedCrawlTests {
         }
     }
 
-    @Test("the first releases with shared deliveries and with passes are recorded")
-    func found() { #expect(Set(Self.versions.map(\.commit)).isSuperset(of: ["25915c2", "a1fddce"])) }
+    @Test("the first releases with shared deliveries, with passes and with reasons for tasks are recorded")
+    func found() { #expect(Set(Self.versions.map(\.commit)).isSuperset(of: ["25915c2", "a1fddce", "c7d22c1"])) }
 
     @Test("the crawls that the next release will record meet their subjects", arguments: CrawlScenario.allCases)
     func workload(scenario: CrawlScenario) throws { _ = try scenario.run() }

@@ -153,6 +153,10 @@ enum CommandCase: CallCase {
         }
         var steered = Service(name: .followings, schema: .users, state: .active, settings: newer)
         (steered.runs.afterStop, steered.runs.afterDiscover) = (300, 2)
+        var fed = steered
+        (fed.runs.afterFeeder, fed.runs.formerTargets) = (301, [Sample.service])
+        var renewed = fed
+        renewed.runs.freshSince = Sample.moment
         return [
             DomainConfiguration(version: UInt64.max, services: services, settings: cluster),
             DomainConfiguration(
@@ -161,6 +165,8 @@ enum CommandCase: CallCase {
             DomainConfiguration(version: 0, services: [], settings: ClusterSettings()),
             DomainConfiguration(version: 2, services: [], settings: cluster, shardCount: 16, stateVersion: 4),
             DomainConfiguration(version: 3, services: [steered], settings: cluster, shardCount: 16, stateVersion: 14),
+            DomainConfiguration(version: 4, services: [fed], settings: cluster, shardCount: 16, stateVersion: 15),
+            DomainConfiguration(version: 5, services: [renewed], settings: cluster, shardCount: 16, stateVersion: 15),
         ]
     }
 }

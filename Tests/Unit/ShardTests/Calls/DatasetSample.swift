@@ -122,12 +122,15 @@ enum DatasetSample {
         (piece.entries, piece.carried) = ([Mention(name: name("a"), account: nil)], [AccountSample.mention])
         answer.currentName = name("a")
         let list = AskedList(owner: AccountSample.mention, direction: .followers, state: .short, origin: .discovery)
+        var entrance = list
+        entrance.entranceDepth = 2
         return ContactSample.results + [
             .records(records, hasMore: true), .progress([nil, progress]),
             .figures([DatasetFigures(scheduledAt: Sample.moment)]),
             .rows(AnsweredPage(rows: [AnsweredRow(number: 1, cells: [1], answer: answer)], next: 7)),
             .follows(Listing(items: [piece], next: [1])), .asked(Listing(items: [answer], next: nil)),
             .asked(Listing(items: [member], next: nil)), .askedLists(Listing(items: [list], next: [1])),
+            .askedLists(Listing(items: [entrance], next: nil)),
         ]
     }
 }

@@ -29,4 +29,14 @@ enum DiscoverySample {
         .add([Addition(pass: pass, allowance: 9, names: parcel)]), .returnBudget([BudgetReturn(pass: pass, unused: 8)]),
         .endPass(PassEnd(pass: 7, nextPass: 9, receipts: 2, counts: [counts], finishesBatch: true)),
     ]
+    static let withReasons: [ShardCounts] = [true, false].map { isFed in
+        var reasons = CrawlCounts.Reasons()
+        (reasons.onlyForDatasets, reasons.waitingInFeeders, reasons.reachedAgain) = (1, 300, 3)
+        (reasons.isFed, reasons.isRunBeginning) = (isFed, !isFed)
+        var counts = ShardCounts()
+        counts.discovery = DiscoveryCounts()
+        counts.discovery?.crawl = CrawlCounts()
+        counts.discovery?.crawl?.reasons = reasons
+        return counts
+    }
 }

@@ -154,7 +154,7 @@ enum QueryResultCase: CallCase {
         case .authenticated: [.authenticated]
         case .mayLease: Sample.reserveAnswers.map { .mayLease($0) }
         case .registration: [.registration(generation: 0), .registration(generation: UInt64.max)]
-        case .client: Sample.clientRecords.map { .client($0) }
+        case .client: (Sample.clientRecords + [Sample.resetClient]).map { .client($0) }
         case .clients: Self.listings(Sample.clientRecords).map { .clients($0) }
         case .activity: Self.listings(Sample.events).map { .activity($0) }
         case .slots: [.slots([]), .slots(Sample.asks)]
@@ -171,7 +171,8 @@ enum QueryResultCase: CallCase {
         case .users: Self.listings(Sample.listItems).map { .users($0) }
         case .user: [.user(Sample.userRecord)]
         case .events: Self.listings(Sample.events).map { .events($0) }
-        case .counts: [.counts(ShardCounts()), .counts(Sample.counts)]
+        case .counts:
+            [.counts(ShardCounts()), .counts(Sample.counts)] + DiscoverySample.withReasons.map { .counts($0) }
         case .relations: Self.listings([Sample.relation]).map { .relations(RelationPage($0, knowsName: true)) }
         case .export: Self.listings(Sample.exportRows).map { .export($0) }
         case .outbox: EventCase.allSamples.map { .outbox(first: .max, events: [$0]) } + [.outbox(first: 0, events: [])]

@@ -110,4 +110,10 @@ enum Sample {
                 statistics: statistics)
         }
     }
+
+    static var resetClient: ClientRecord {
+        var record = clientRecords[0]
+        (record.state, record.isReset) = (.unregistered, true)
+        return record
+    }
 }

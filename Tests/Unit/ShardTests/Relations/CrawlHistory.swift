@@ -25,8 +25,11 @@ final class CrawlHistory {
 
     var shards: Shards { crawl.shards }
 
-    init(shards count: Int = 2, seed: UInt64 = 1, _ change: (inout ServiceSettings) -> Void = { _ in }) throws {
-        crawl = try Crawl(shards: count, seed: seed) {
+    init(
+        shards count: Int = 2, seed: UInt64 = 1, stateVersion: UInt32 = StateVersion.newest,
+        _ change: (inout ServiceSettings) -> Void = { _ in }
+    ) throws {
+        crawl = try Crawl(shards: count, seed: seed, stateVersion: stateVersion) {
             ($0.maxDepth, $0.maxConnections, $0.maxAttempts) = (2, 5, 3)
             change(&$0)
         }
@@ -133,11 +136,23 @@ final class CrawlHistory {
     }
 
     /// The first shard hears of the order before the others.
-    func steer(_ order: CrawlRuns.Order, _ service: ServiceName = .followings) throws {
-        try shards.steer(service, order, reaching: [shards.ids[0]])
+    func steer(_ order: CrawlRuns.Order, _ service: ServiceName = .followings, freshSince: Timestamp? = nil) throws {
+        try shards.steer(service, order, freshSince: freshSince, reaching: [shards.ids[0]])
         try shards.stepJobs()
         try shards.configure(service)
         try finish()
+    }
+
+    /// Changes the platform's lists, and orders the crawl that reads the stored ones again.
+    func crawlNextMonth(_ service: ServiceName = .followings) throws {
+        month += 1
+        try nextDay()
+        try steer(.discover, service, freshSince: shards.now)
+    }
+
+    func forgetSeed(_ numbers: Int..., in service: ServiceName = .followings) throws {
+        try steer(.stop, service)
+        try order(about: numbers) { .graph(.forgetSeed($0, service)) }
     }
 
     func seed(_ numbers: Int..., in service: ServiceName = .followings, lane: Lane = .normal) throws {

@@ -9,6 +9,8 @@ import Values
 enum CrawlScenario: String, CaseIterable {
     case passes, stops, limits, budget, feeding, rechecks, datasets, spotChecks, redundancy, reverts, deletions
     case mixed, mixedWithSpotChecks
+    case nextMonth, forgottenSeeds, formerTargets, ordersBesideDatasets, seedsInDatasets
+    case datasetsWithSpotChecks, datasetsWithRedundancy, vouchedAgreements, takeover
 
     func run() throws -> Shards {
         switch self {
@@ -25,6 +27,15 @@ enum CrawlScenario: String, CaseIterable {
         case .deletions: try Self.deletions().shards
         case .mixed: try Self.mixed(seed: 1, trust: .off).shards
         case .mixedWithSpotChecks: try Self.mixed(seed: 2, trust: .sampled).shards
+        case .nextMonth: try Self.nextMonth().shards
+        case .forgottenSeeds: try Self.forgottenSeeds().shards
+        case .formerTargets: try Self.formerTargets().shards
+        case .ordersBesideDatasets: try Self.ordersBesideDatasets().shards
+        case .seedsInDatasets: try Self.seedsInDatasets().shards
+        case .datasetsWithSpotChecks: try Self.unconfirmedDatasets { ($0.trust, $0.trustAfter) = (.sampled, 50) }.shards
+        case .datasetsWithRedundancy: try Self.unconfirmedDatasets { $0.redundancy = 2 }.shards
+        case .vouchedAgreements: try Self.vouchedAgreements()
+        case .takeover: try Self.takeover().shards
         }
     }
 
