@@ -2,9 +2,11 @@
 
 import gzip
 import signal
+import time
 from pathlib import Path
 from typing import Any
 
+from recorded_datasets import upload
 from recorded_node import SECRET, Node, has_stops, out, until
 
 
@@ -52,6 +54,19 @@ def fill_stopped_crawl(node: Node) -> list[str]:
     return ["counts?service=halted", "export?service=halted&what=accounts&format=ndjson"]
 
 
+def fill_forgotten_seed(node: Node) -> list[str]:
+    """A service of its own whose crawl went on without one of two seeds. Returns the paths that show this."""
+    node.call("PUT", "/v1/services/pruned", {"schema": "users", "direction": "followings", "maxDepth": 0})
+    for seed in ("c50", "c60"):
+        add_seed(node, seed, "pruned")
+        until(lambda: read_lists(node, "pruned"))
+    wait_for_discovery(node, "pruned")
+    node.tool("service", "stop", "pruned", "--forget-seed", "c60")
+    node.tool("service", "discover", "pruned")
+    wait_for_discovery(node, "pruned")
+    return ["counts?service=pruned", "export?service=pruned&what=accounts&format=ndjson"]
+
+
 def record_crawl(work: Path) -> None:
     """A crawl of three steps on a node with a zone: an early backup, and the folder after a crash amid found names."""
     options = ["--shards", "4", "--zone", "east"]
@@ -97,3 +112,29 @@ def record_stopped_crawl(work: Path) -> None:
     read_at_least(8)
     node.keep("stopped.tar.gz", signal.SIGKILL)
     (out / "stopped.tsv").write_text(f"stopped.backup.gz\t{in_backup}\nstopped.tar.gz\t{' '.join(owners)}\n")
+
+
+def record_next_month(work: Path) -> None:
+    """Next month's crawl under way, without a forgotten seed, beside tasks that wait for each other reason."""
+    node = Node(work, 10, "--shards", "4")
+    node.register(1)
+    node.call("PATCH", "/v1/settings", {"malfunction": {"enabled": False}})
+    node.call("PUT", "/v1/services/followings", {"maxDepth": 2, "coolDownSeconds": 0, "bucketSize": 8})
+    for seed in ("c0", "c143"):
+        add_seed(node, seed)
+    until(lambda: not read_lists(node) and not node.call("GET", "/v1/counts?service=followings")["discovery"]["running"])
+
+    node.tool("service", "stop", "followings", "--forget-seed", "c143")
+    time.sleep(2)
+    node.tool("service", "discover", "followings", "--older-than", "1s")
+    owners: list[str] = []
+    until(lambda: owners.extend(read_lists(node)) or len(owners) >= 4)
+    wait_for_discovery(node)
+
+    # No seed leads to these accounts. The datasets share one, and an operator orders another.
+    upload(node, "kept", ["screenName", "c900", "c901"], ask="followings")
+    upload(node, "doomed", ["screenName", "c901", "c902", "c903"], ask="followings")
+    node.call("POST", "/v1/rechecks", {"service": "followings", "users": ["c143", "c903"]})
+    keep_backup(node, work, "month")
+    node.keep("month.tar.gz", signal.SIGKILL)
+    (out / "month.tsv").write_text("\t".join(owners) + "\n")

@@ -36,6 +36,8 @@ version: list[int] = list(map(int, re.findall(r"\d+", subprocess.run([program, "
 has_shared_deliveries: bool = version >= [0, 8]
 # Whether it has state version 14.
 has_stops: bool = version >= [0, 9]
+# Whether it has state version 15.
+has_reasons: bool = version >= [0, 10]
 
 
 def until(condition):

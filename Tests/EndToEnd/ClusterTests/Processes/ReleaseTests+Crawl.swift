@@ -9,7 +9,7 @@ extension RealNodes.ReleaseTests {
     /// The recorded `maxDepth`.
     private static let deepest = 3
 
-    private static func releases(with file: String) -> [String] {
+    static func releases(with file: String) -> [String] {
         releases.filter { FileManager.default.fileExists(atPath: "\(recordings)/\($0)/\(file)") }
     }
 
@@ -66,6 +66,46 @@ extension RealNodes.ReleaseTests {
             }
             #expect(try await export("accounts", of: "followings", at: api) == truth.sorted())
         }
+    }
+
+    /// The seed `c143` is forgotten, and next month's crawl from `c0` is under way. The dataset `kept` waits for `c900` and
+    /// `c901`, and `doomed` for `c901` to `c903`. An operator has ordered `c143` and `c903`.
+    @Test(
+        "its tasks keep their reasons, and next month's crawl reads the rest of what its seed leads to",
+        arguments: releases(with: "month.tar.gz"), [("month.tar.gz", true), ("month.backup.gz", false)])
+    func reasons(release: String, opened: (file: String, isStopped: Bool)) async throws {
+        let recorded = try Self.table("month.tsv", of: release)[0]
+        let ofCrawl = Set(depths(from: ["c0"], upTo: 2).keys).subtracting(recorded)
+        let others = ["c143", "c900", "c901", "c903"]
+
+        try await unpack(opened.file, of: release)
+        try await serve { api in
+            #expect(try await api.operate(.DELETE, "/v1/datasets/doomed").status == 204)
+            try await eventually("the list that only this dataset needed is withdrawn") {
+                try await api.operate(.GET, "/v1/users/c902").json["tasks"].array.allSatisfy {
+                    $0["state"] == "unmarked"
+                }
+            }
+            var read: [String] = []
+            if opened.isStopped {
+                #expect(try await api.operate(.POST, "/v1/services/followings/stop").status == 200)
+                read = try await finishCrawl(at: api).read
+                #expect(read.sorted() == others)
+                #expect(try await api.operate(.POST, "/v1/services/followings/discover").status == 204)
+            }
+            read += try await finishCrawl(at: api).read
+            #expect(read.sorted() == (ofCrawl + others).sorted())
+            let accounts = try await export("accounts", of: "followings", at: api)
+            #expect(accounts.filter { $0.contains(",,0,") } == ["c0,,0,read"])
+        }
+    }
+
+    /// The service `pruned` in the main recording had the seeds `c50` and `c60`. The second is forgotten, and keeps its list.
+    func expectForgottenSeed(at api: API) async throws {
+        let truth =
+            ["c50,,0,read", "c60,,,read"] + follows(of: "c50").map { "\($0),,1,notRead" }
+            + follows(of: "c60").map { "\($0),,,notRead" }
+        #expect(try await export("accounts", of: "pruned", at: api) == truth.sorted())
     }
 
     /// The service `halted` in the main recording was stopped after its seed's list.

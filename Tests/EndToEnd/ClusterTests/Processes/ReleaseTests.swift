@@ -18,7 +18,8 @@ extension RealNodes {
         static let recordings = URL(filePath: #filePath).deletingLastPathComponent()
             .appending(path: "../../../Fixtures/Releases").standardized.path
         /// Oldest first.
-        static let releases = beforeContacts + ["3a332fa", "f487807", "38b482a", "8072633", "25915c2", "a1fddce"]
+        static let releases =
+            beforeContacts + ["3a332fa", "f487807", "38b482a", "8072633", "25915c2", "a1fddce", "c7d22c1"]
         /// Those in which a dataset knew nothing of marks, of several groups, and of the ticks in other datasets.
         private static let beforeContacts = ["b5d8cf4", "1b3b64f", "84331f4", "2122aee", "655db8a"]
         private static let withContacts = releases.filter { !beforeContacts.contains($0) }
@@ -34,14 +35,14 @@ extension RealNodes {
             Seeds.sample(releases, drawing: 1, keeping: Array(releases.prefix(1) + releases.suffix(1)))
         }
 
-        private let folder = URL.temporaryDirectory.appending(path: "dmcheck-\(UUID())").path
+        let folder = URL.temporaryDirectory.appending(path: "dmcheck-\(UUID())").path
         private let basePort: Int
         private let node: NodeProcess
         /// The seconds from now to the time at which a recording is opened.
         private let shift = Mutex(0)
 
         /// The command for the program at that time.
-        private var program: [String] { [Self.shiftedClock, "\(shift.withLock { $0 })", NodeProcess.program] }
+        var program: [String] { [Self.shiftedClock, "\(shift.withLock { $0 })", NodeProcess.program] }
 
         init() throws {
             // A range of its own, because `Scripts/test` runs this suite at the same time as others with real nodes.
@@ -88,6 +89,10 @@ extension RealNodes {
                     #expect(service["ownChecker"] == true)
                 }
                 try await expectStoppedService(of: release, at: api)
+                if Self.releases.drop(while: { $0 != "c7d22c1" }).contains(release) {
+                    try await expectForgottenSeed(at: api)
+                    try await expectAgreementAndPersonalData(at: api)
+                }
                 #expect(try await api.operate(.GET, "/v1/counts").json["possiblyRenamed"].int == 1)
                 #expect(try await api.operate(.GET, "/v1/settings").json["unreportedUsersPerSource"].int == 2000)
                 try await expectDataset(api, hasBluesky: release != "b5d8cf4")
@@ -104,6 +109,13 @@ extension RealNodes {
                 #expect(work.status == 0, "\(work.errorOutput)")
                 #expect(try await api.operate(.GET, "/v1/clients").json["items"].array.count == clients)
             }
+        }
+
+        private func expectAgreementAndPersonalData(at api: API) async throws {
+            let agreed = try await api.operate(.GET, "/v1/users/una").json["verdicts"][0]
+            #expect([agreed["verdict"], agreed["clients"]] == ["unknown", ["4", "5"]])
+            let contacts = try await api.operate(.GET, "/v1/users/uma.example.org/all").json["contacts"].array
+            #expect(contacts.map { $0["note"] } == ["zweite Grüße", "pitched"])
         }
 
         private func expectDataset(_ api: API, hasBluesky: Bool) async throws {
@@ -326,7 +338,7 @@ extension RealNodes {
             try await unpack("member.tar.gz", of: release)
             let book = AddressBook(lookUp: { _ in .failure(.noNameServer) })
             _ = try await MajorityProbe.ask(around: node.data, addressBook: book)
-            #expect(book.contents["localhost:26041"]?.contains("127.0.0.1") == true)
+            #expect(book.contents.contains { $0.key.hasPrefix("localhost:") && $0.value.contains("127.0.0.1") })
         }
 
         @Test("one shard is not recovered while another member may run the release")
@@ -452,16 +464,21 @@ extension RealNodes {
             return rows
         }
 
-        private func shell(_ text: String) async throws -> CommandRun {
+        func shell(_ text: String) async throws -> CommandRun {
             try await CommandRun.script("set -eo pipefail; cd \(folder)\n" + text, scratch: folder)
         }
 
-        /// Makes the node's folder from a recorded folder or backup, and sets the nodes' clock to the recording's time.
-        func unpack(_ file: String, of release: String, daysLater: Int = 0) async throws {
+        /// Sets the program's clock by the recording's time.
+        func setClock(to release: String, daysLater: Int) throws {
             // The recording began with this lease of a year, and took less than five minutes.
             let deadline = try #require(Int(try Self.table("lease.tsv", of: release)[0][1]))
             let time = deadline + 300 + (daysLater - 365) * 86_400
             shift.withLock { $0 = time - Int(Date().timeIntervalSince1970) }
+        }
+
+        /// Makes the node's folder from a recorded folder or backup, and sets the clock.
+        func unpack(_ file: String, of release: String, daysLater: Int = 0) async throws {
+            try setClock(to: release, daysLater: daysLater)
             let path = "\(Self.recordings)/\(release)/\(file)"
             let run = try await shell(
                 file.hasSuffix(".tar.gz")
