@@ -382,11 +382,18 @@ extension RealNodes {
             try await unpack("folder.tar.gz", of: "8072633")
             try await serve { api in
                 // Some metrics have a series only for each sampled service.
-                _ = try await api.operate(.PUT, "/v1/services/sampled", ["trust": "sampled"])
+                _ = try await api.operate(
+                    .PUT, "/v1/services/sampled", ["trust": "sampled", "distinctNetworks": false])
                 _ = try await api.operate(
                     .POST, "/v1/users", ["users": [["screenName": "ada"]], "mark": ["service": "sampled"]])
+                // Others need a comparison, so the vouched client repeats the recorded result that waits.
+                let vouched = Self.client(5, at: api)
                 try await eventually("the metrics of trust appear") {
-                    try await api.call(.GET, "/metrics").text.contains("dmcheck_known_users")
+                    for lease in try await vouched.lease(service: "sampled").json["leases"].array {
+                        _ = try await vouched.report(lease.id, of: lease.names)
+                    }
+                    let metrics = try await api.call(.GET, "/metrics").text
+                    return metrics.contains("dmcheck_known_users") && metrics.contains("dmcheck_client_reliability")
                 }
                 var offered: [String: String] = [:]
                 guard case .object(let paths) = try await api.call(.GET, "/openapi.json").json["paths"] else { return }
