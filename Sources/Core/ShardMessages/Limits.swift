@@ -55,11 +55,14 @@ package enum Limits {
     package static let recentLeases = 64
     /// A client counts as active for this long after it has registered or asked for a lease.
     package static let presenceSeconds: Int = 3600
-    /// A newly vouched client counts as active in every service for this long, even before it asks for a lease.
-    static let arrivalSeconds: Int = 300
     /// How many users of one dispute or spot check a vouched client gets: enough to detect a liar. While other clients
     /// are active, it is also the size of its leases of new users.
     package static let vouchedSample: Int = 20
+    /// The most results of one newcomer's lease that go into one other lease. With small parts, few are repeated beyond
+    /// those that its trust needs, and it soon has several partners.
+    package static let newcomerSample: Int = 20
+    /// After this time, a result counts as left waiting, even though a vouched client is expected to confirm it.
+    package static let confirmationSeconds: Int = 30
     /// With many clients, the confirmations of one full bucket are spread over this many of them.
     package static let confirmersPerLease = 6
     /// How long a spot check may wait for others to share a lease with, in seconds.

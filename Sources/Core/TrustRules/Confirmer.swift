@@ -41,6 +41,11 @@ package struct Voters: Hashable, Sendable, PackedRecord {
 
     package func includeAny(of clients: Set<ClientID>) -> Bool { all.contains { clients.contains($0.client) } }
 
+    /// Whether one client has reported, which may yet earn trust with these results.
+    package func areOneNewcomer(in crew: Crew) -> Bool {
+        all.count == 1 && all[0].network != nil && !includeAny(of: crew.trusted) && !includeAny(of: crew.quarantined)
+    }
+
     func include(_ client: ClientID) -> Bool { all.contains { $0.client == client } }
 
     /// Whether it tells about a client that others rely on. Once a voter is quarantined, there is nothing more to learn.

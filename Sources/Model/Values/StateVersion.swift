@@ -69,4 +69,7 @@ package enum StateVersion {
     package static let taskReasons: UInt32 = 15
     /// From this version on, a vouched client's waiting result is also accepted early if others have reported the same.
     package static let vouchedAgreements: UInt32 = 15
+    /// From this version on, a cluster asks for invites and makes spot checks, unless it is a playground. Added leases that
+    /// only confirm, and the rules that make spot checks cheap enough for every cluster.
+    package static let safeDefaults: UInt32 = 16
 }

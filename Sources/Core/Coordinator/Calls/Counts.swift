@@ -146,5 +146,6 @@ extension ShardStatistics {
         history.add(other.history)
         trust.add(other.trust)
         restrictions += other.restrictions
+        unconfirmed = (unconfirmed + other.unconfirmed).summed
     }
 }

@@ -15,6 +15,8 @@ final class Exclusions {
         func covers(_ other: TaskKey, _ otherCount: Int) -> Bool {
             first < other.advanced(by: otherCount) && other < first.advanced(by: count)
         }
+
+        func isCoolDown(in queues: [Int]) -> Bool { until != Exclusions.forEver && queues.contains(first.queue) }
     }
 
     /// Until the bucket closes.
@@ -71,17 +73,16 @@ final class Exclusions {
         set(client, list.filter { !$0.covers(key, 1) })
     }
 
-    /// The client's exclusions in a queue that end with time.
-    func coolDowns(of client: ClientID, in queue: Int) -> [Exclusion] {
-        (byClient[client] ?? []).filter { $0.until != Self.forEver && $0.first.queue == queue }
+    /// The client's exclusions in these queues that end with time.
+    func coolDowns(of client: ClientID, in queues: [Int]) -> [Exclusion] {
+        (byClient[client] ?? []).filter { $0.isCoolDown(in: queues) }
     }
 
     /// Removes those. Returns whether the client had any.
-    func endCoolDowns(of client: ClientID, in queue: Int) throws -> Bool {
-        let list: [Exclusion] = byClient[client] ?? []
-        let ended: [Exclusion] = coolDowns(of: client, in: queue)
+    func endCoolDowns(of client: ClientID, in queues: [Int]) throws -> Bool {
+        let ended: [Exclusion] = coolDowns(of: client, in: queues)
         for exclusion in ended { try delete(client, exclusion.first, exclusion.count) }
-        set(client, list.filter { $0.until == Self.forEver || $0.first.queue != queue })
+        set(client, (byClient[client] ?? []).filter { !$0.isCoolDown(in: queues) })
         return !ended.isEmpty
     }
 

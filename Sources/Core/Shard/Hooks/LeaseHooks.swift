@@ -6,7 +6,7 @@ import Values
 /// The points at which datasets, lists, aliases and trust take part in a lease.
 ///
 /// In a shard that uses none of them, the bucket is that of ``BucketChoice``, and the other hooks change nothing.
-struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, UsesTrust {
+struct LeaseHooks: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesDatasets, UsesGraph, UsesTrust {
     let stores: Stores
 
     private var choice: BucketChoice { BucketChoice(stores: stores) }
@@ -42,7 +42,8 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
 
     /// Trust adds known answers to the plain choice, and users whose results wait for confirmation.
     private func mixer(for order: GrantOrder, from queue: Int) -> BucketMixer? {
-        guard let service = context.service(order.service), trust.measuresClients(service) || held.hasUsers(for: order)
+        guard let service = context.service(order.service),
+            order.onlyConfirms || trust.measuresClients(service) || held.hasUsers(for: order)
         else { return nil }
         return BucketMixer(order: order, service: service, queue: queue, stores: stores)
     }
@@ -65,10 +66,13 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
         return hasNamedUsers
     }
 
-    /// Whether the client's cool-downs end when it finds no other work. Only those of a vouched client do.
-    func waivesCoolDowns(for order: GrantOrder) -> Bool {
-        guard context.version.includes(.shortLeases) else { return false }
-        return trust.statuses.isVouched(order.client) && !oldVolunteerWouldPayAgain(order)
+    /// The queues in which the client's cool-downs end when it finds no other work. Only those of a vouched client do.
+    func queuesWithWaivedCoolDowns(for order: GrantOrder) -> [Int] {
+        guard context.version.includes(.shortLeases), trust.statuses.isVouched(order.client),
+            !oldVolunteerWouldPayAgain(order)
+        else { return [] }
+        let roles: [TaskQueue.Role] = context.version.includes(.safeDefaults) ? [.main, .mixed, .held] : [.main]
+        return roles.compactMap { queues.find(order.marking, role: $0) }
     }
 
     // MARK: A grant is decided

@@ -4,7 +4,9 @@ import Values
 /// The points at which datasets, lists, aliases and trust take part in a report, in the order in which it passes them.
 ///
 /// The hooks that run for each row are inlined, and take large values `inout` so that they are not copied.
-struct ReportHooks: UsesUsers, UsesLeases, UsesChannels, UsesDatasets, UsesGraph, UsesIdentities, UsesTrust {
+struct ReportHooks: UsesUsers, UsesLeases, UsesObservations, UsesChannels, UsesDatasets, UsesGraph, UsesIdentities,
+    UsesTrust
+{
     let stores: Stores
 
     private var leaseHooks: LeaseHooks { LeaseHooks(stores: stores) }
@@ -34,6 +36,20 @@ struct ReportHooks: UsesUsers, UsesLeases, UsesChannels, UsesDatasets, UsesGraph
         guard let profile = result.details.profile, context.version.includes(.profiles) else { return }
         report.profiles[row] = profile
         result.details.profile = nil
+    }
+
+    /// Whether the user or one of its aliases has a result that is not made up. A made-up one must not replace it.
+    func hasRealResult(_ uid: Int64, in service: ServiceName) throws -> Bool {
+        guard context.version.includes(.safeDefaults), let user = try users.find(uid: uid) else { return false }
+        let findings = try Findings(of: user, for: service, in: observations)
+        let own: [Observation] = findings.undecided + [findings.conditional, findings.decision].compactMap(\.self)
+        if own.contains(where: { !$0.row.details.isMadeUp }) { return true }
+
+        guard let question = context.service(service).flatMap(Question.init(answeredBy:)) else { return false }
+        return try identities.aliases(of: user).contains { alias in
+            let answer: QuestionAnswer? = alias.state.answers.dropFirst(question.number).first
+            return answer?.verdict != nil && answer?.flags.contains(.demo) == false
+        }
     }
 
     /// Keeps the id that the client has found for a user without one.

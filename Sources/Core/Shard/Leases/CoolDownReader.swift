@@ -16,7 +16,7 @@ struct CoolDownReader: UsesQueues, UsesBuckets, UsesTrust {
     func coolDowns(of client: ClientID) -> [Restriction] {
         guard let exclusions = buckets.exclusions.byClient[client], !trust.statuses.isVouched(client) else { return [] }
         let active: [Exclusions.Exclusion] = exclusions.filter { $0.until > context.now.milliseconds }
-        let affected = Set(active.filter { $0.until != Exclusions.forEver }.map(\.first.queue))
+        let affected = Set(active.filter { $0.until != Exclusions.forEver }.map { queues.index(of: $0.first.queue) })
         return affected.sorted().compactMap { coolDown(of: client, in: $0, active) }
     }
 
@@ -29,7 +29,7 @@ struct CoolDownReader: UsesQueues, UsesBuckets, UsesTrust {
     private func coolDown(of client: ClientID, in queue: Int, _ exclusions: [Exclusions.Exclusion]) -> Restriction? {
         guard queues[queue].waiting == 0 else { return nil }
         var byBlock: [Int: [Exclusions.Exclusion]] = [:]
-        for exclusion in exclusions where exclusion.first.queue == queue {
+        for exclusion in exclusions where queues.index(of: exclusion.first.queue) == queue {
             for block in blocks(from: exclusion.first, count: exclusion.count) {
                 byBlock[block, default: []].append(exclusion)
             }

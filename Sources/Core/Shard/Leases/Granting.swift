@@ -33,9 +33,8 @@ struct Granting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals {
     func preview(_ order: GrantOrder) throws -> GrantPreview {
         guard mayGrant(order), let queue = queues.find(order.marking) else { return GrantPreview(.none) }
         if try hooks.hasWork(for: order, in: queue) { return GrantPreview(.usual) }
-        if hooks.waivesCoolDowns(for: order), !buckets.exclusions.coolDowns(of: order.client, in: queue).isEmpty {
-            return GrantPreview(.givenBack)
-        }
+        let waived: [Int] = hooks.queuesWithWaivedCoolDowns(for: order)
+        if !buckets.exclusions.coolDowns(of: order.client, in: waived).isEmpty { return GrantPreview(.givenBack) }
         let coolDowns: [Restriction] = CoolDownReader(stores: stores).coolDowns(of: order.client)
         return GrantPreview(
             .none, coolDownEnd: coolDowns.filter { $0.service == order.service }.map(\.until).min())
@@ -55,8 +54,8 @@ struct Granting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals {
         if let bucket = try hooks.chooseBucket(for: order, from: queue) { return bucket }
 
         // Only if there is no other work may the client get users that it gave back, since it may fail at them again.
-        guard hooks.waivesCoolDowns(for: order) else { return nil }
-        let hadCoolDowns: Bool = try buckets.exclusions.endCoolDowns(of: order.client, in: queue)
+        let waived: [Int] = hooks.queuesWithWaivedCoolDowns(for: order)
+        let hadCoolDowns: Bool = try buckets.exclusions.endCoolDowns(of: order.client, in: waived)
         return hadCoolDowns ? try hooks.chooseBucket(for: order, from: queue) : nil
     }
 

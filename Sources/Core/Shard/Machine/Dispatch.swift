@@ -135,7 +135,8 @@ extension ShardMachine {
             if status.vouchedAt == nil || status.hasLeft { try parts.datasets.endPrivateLeases(of: client) }
             try home.take(event)
         case .trustChanged(let client, let status):
-            try parts.trust.statuses.set(status, of: client)
+            let gained: [ServiceName] = try parts.trust.statuses.set(status, of: client)
+            if status.isFlawless { try parts.acceptance.clearWaitingResults(of: client, in: gained) }
             try home.take(event)
         case .graph(let event): try parts.graphWork.take(event, from: source)
         case .account(let event): try parts.accountWork.take(event, from: source)

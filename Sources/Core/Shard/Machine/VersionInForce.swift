@@ -31,6 +31,7 @@ struct VersionInForce {
         static var grantPreviews: Feature { Feature(since: StateVersion.grantPreviews) }
         static var taskReasons: Feature { Feature(since: StateVersion.taskReasons) }
         static var vouchedAgreements: Feature { Feature(since: StateVersion.vouchedAgreements) }
+        static var safeDefaults: Feature { Feature(since: StateVersion.safeDefaults) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [

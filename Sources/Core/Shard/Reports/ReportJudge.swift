@@ -63,6 +63,9 @@ struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations {
             report.reject(row, .malformedRow)
             return
         }
+        if result.details.isMadeUp, try hooks.hasRealResult(uid, in: report.service) {
+            return report.reject(row, .conflictsWithEarlier)
+        }
         guard try checkAccount(of: result, row: row, at: position, &report) else {
             return report.reject(row, .accountMismatch)
         }

@@ -157,7 +157,7 @@ final class RevertJobs: UsesTasks, UsesObservations, UsesChannels, UsesTrust {
     private func requeueUnconfirmed(_ lease: Lease, _ work: ClientWork) throws {
         let marking = Marking(service: tasks.service(of: lease.first), lane: tasks.lane(of: lease.first))
         guard lease.reported, context.refusal(for: marking) == nil else { return }
-        let crew: Crew = trust.statuses.crew(of: marking.service, at: context.now)
+        let crew: Crew = trust.statuses.crew(of: marking.service)
         let isCrewSmall: Bool =
             context.version.includes(.roots) && trust.statuses.crewSize(at: context.now) < TrustLimits.countedCrew
         for user in try reader.users(of: lease, in: work)

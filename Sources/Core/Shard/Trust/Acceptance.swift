@@ -7,6 +7,8 @@ import Values
 ///
 /// - When sampling is turned off, the last result is accepted. If others differ from it, it is flagged `disputed`.
 /// - When a client is vouched for, its results are accepted.
+/// - When a client earns trust without a single wrong result, its waiting results are treated like its next ones: a random
+///   share stays for spot checks, and the rest is accepted. It could not know which of them would be compared.
 /// - A trusted client's undisputed result is accepted when nobody has taken it for two lease durations and the client finds no
 ///   other work. At the latest it is after `maxWaitSeconds`, when the other users fail.
 struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesIdentities, UsesTrust {
@@ -18,15 +20,41 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
 
     let stores: Stores
 
-    var hasWork: Bool { !trust.reviews.isEmpty }
+    var hasWork: Bool { !trust.reviews.isEmpty || !trust.cleared.isEmpty }
+
+    func step() throws {
+        try trust.cleared.isEmpty ? reviewNextBuckets() : acceptClearedBuckets()
+    }
+
+    /// Notes the results with which a client waits alone, so that the next steps accept them.
+    func clearWaitingResults(of client: ClientID, in services: [ServiceName]) throws {
+        let held: [TaskKey] = queues.all.filter { $0.role == .held && services.contains($0.service) }
+            .flatMap { buckets.ready[$0.id]?.entries.map(\.first) ?? [] }
+        let own: [TaskKey] = held.filter { trust.confirmations.voters[$0]?.all.map(\.client) == [client] }
+        if !own.isEmpty { try trust.setCleared(trust.cleared + own) }
+    }
+
+    private func acceptClearedBuckets() throws {
+        var left: ArraySlice<TaskKey> = trust.cleared[...]
+        var rows: Int = 0
+        while rows < Limits.rowsPerEntry, let first = left.popFirst() {
+            guard var bucket = try buckets.table.bucket(at: first) else { continue }
+            let share: Int = context.settings(tasks.service(of: first)).spotCheckShare
+            let notDrawn: [Int] = unconfirmedPositions(in: bucket).filter {
+                context.draw(first.number + $0, below: ServiceSettings.wholeShare) >= share
+            }
+            rows += try 1 + accept(notDrawn, in: &bucket, byTrust: true)
+        }
+        try trust.setCleared(Array(left))
+    }
 
     /// Reviews the next buckets of unconfirmed results, including those whose users have failed or were withdrawn.
-    func step() throws {
+    private func reviewNextBuckets() throws {
         var rows: Int = 0
         while rows < Limits.rowsPerEntry, let next = trust.reviews.first {
             let later: [TaskKey] = Array(trust.reviews.dropFirst())
             guard var bucket = try buckets.table.bucket(from: next) else { return try trust.setReviews(later) }
-            rows += try 1 + accept(in: &bucket, isOverdue: false)
+            rows += try 1 + accept(unconfirmedPositions(in: bucket), in: &bucket, byTrust: false)
             try trust.setReviews([bucket.end] + later)
         }
     }
@@ -40,7 +68,7 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
                 let start = Timestamp(milliseconds: entry.epoch)
                 guard context.endOfWait(for: service.name, since: start) <= context.now else { break }
                 guard rows < Limits.rowsPerEntry, var bucket = try buckets.table.bucket(at: entry.first) else { return }
-                rows += try 1 + accept(in: &bucket, isOverdue: true)
+                rows += try 1 + accept(unconfirmedPositions(in: bucket), in: &bucket, byTrust: true)
                 buckets.fail(&bucket, .noAgreement)
                 try buckets.readyChanged(&bucket)
             }
@@ -52,7 +80,7 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
         var rows: Int = 0
         for first in overdueBuckets(ofLoneVoterOf: order) where rows < Limits.rowsPerEntry {
             guard var bucket = try buckets.table.bucket(at: first) else { continue }
-            rows += try 1 + accept(in: &bucket, isOverdue: true)
+            rows += try 1 + accept(unconfirmedPositions(in: bucket), in: &bucket, byTrust: true)
         }
     }
 
@@ -60,9 +88,9 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     func wouldEndLoneWait(for order: GrantOrder) throws -> Bool {
         try overdueBuckets(ofLoneVoterOf: order).contains { first in
             guard let bucket = try buckets.table.bucket(at: first) else { return false }
-            let crew: Crew = trust.statuses.crew(of: order.service, at: context.now)
+            let crew: Crew = trust.statuses.crew(of: order.service)
             return try unconfirmedPositions(in: bucket).contains {
-                try acceptable(first.advanced(by: $0), crew, isOverdue: true) != nil
+                try acceptable(first.advanced(by: $0), crew, byTrust: true) != nil
             }
         }
     }
@@ -75,7 +103,7 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
         guard context.version.includes(.roots), let service = context.service(order.service), service.state == .active,
             let queue = queues.find(order.marking, role: .held)
         else { return [] }
-        let crew: Crew = trust.statuses.crew(of: order.service, at: context.now)
+        let crew: Crew = trust.statuses.crew(of: order.service)
         guard crew.trusted.contains(order.client) else { return [] }
         let due: Int64 = context.now.adding(seconds: -2 * service.settings.leaseSeconds).milliseconds
         let isVouched: Bool = context.version.includes(.vouchedAgreements) && crew.vouched.contains(order.client)
@@ -95,27 +123,28 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     }
 
     /// What accepting the task's result would decide; `nil` if it may not be accepted.
-    private func acceptable(_ key: TaskKey, _ crew: Crew, isOverdue: Bool) throws
+    private func acceptable(_ key: TaskKey, _ crew: Crew, byTrust: Bool) throws
         -> (uid: Int64, check: Check, report: Report, agreeing: [Observation])?
     {
         var checks: CheckReader = CheckReader(upTo: key, in: observations)
         guard let uid = try tasks.table.task(key)?.uid, let user = try users.find(uid: uid),
             try tasks.latest(of: user, service: tasks.service(of: key)) == key, let check = try checks.next(),
-            let (report, agreeing) = decision(in: check, of: user, crew, isOverdue: isOverdue)
+            let (report, agreeing) = decision(in: check, of: user, crew, byTrust: byTrust)
         else { return nil }
         return (uid, check, report, agreeing)
     }
 
     /// Accepts those unconfirmed results of a bucket that may be accepted, and saves the bucket. Returns the number of
     /// users that were read.
-    private func accept(in bucket: inout Bucket, isOverdue: Bool) throws -> Int {
+    ///
+    /// - Parameter byTrust: whether a trusted client's undisputed result is enough.
+    private func accept(_ positions: [Int], in bucket: inout Bucket, byTrust: Bool) throws -> Int {
         let service: ServiceName = tasks.service(of: bucket.first)
-        let crew: Crew = trust.statuses.crew(of: service, at: context.now)
-        let positions: [Int] = unconfirmedPositions(in: bucket)
+        let crew: Crew = trust.statuses.crew(of: service)
         var changes: [Report: [Int: ObservationRow]] = [:]
         for position in positions {
             let key: TaskKey = bucket.first.advanced(by: position)
-            guard let (uid, check, report, agreeing) = try acceptable(key, crew, isOverdue: isOverdue),
+            guard let (uid, check, report, agreeing) = try acceptable(key, crew, byTrust: byTrust),
                 let row = agreeing.last?.row
             else { continue }
             let old: Verdict? = try observations.currentVerdict(upTo: key, service: service).verdict
@@ -135,15 +164,14 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
 
     /// The observations that make a verdict once the last one is accepted, and the report that stores it. The last one
     /// is returned in its accepted form.
-    private func decision(in check: Check, of user: UserRow, _ crew: Crew, isOverdue: Bool) -> (Report, [Observation])?
-    {
+    private func decision(in check: Check, of user: UserRow, _ crew: Crew, byTrust: Bool) -> (Report, [Observation])? {
         func counts(_ observation: Observation) -> Bool { observation.counts(for: user, asOf: nil) }
         let all: [Observation] = Quorum(check.tasks.flatMap(\.observations).filter(counts)).votes
         let votes: [Observation] = all.filter { !$0.row.isConditional && !crew.quarantined.contains($0.client) }
         let vouched: Observation? = votes.last { crew.vouched.contains($0.client) && $0.row.verdict != .unknown }
         let mayAccept: Bool =
             context.settings(check.tasks[0].service).trust == .off
-            || isOverdue && !votes.isDisputed && votes.contains { crew.trusted.contains($0.client) }
+            || byTrust && !votes.isDisputed && votes.contains { crew.trusted.contains($0.client) }
         guard var chosen = vouched ?? (mayAccept ? votes.last : nil) else { return nil }
         chosen.row.needsSecond = false
         chosen.row.isFinal = vouched != nil

@@ -12,6 +12,7 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
 
     private var choice: BucketChoice { BucketChoice(stores: stores) }
     private var held: HeldUsers { HeldUsers(stores: stores) }
+    private var isVouched: Bool { trust.statuses.isVouched(order.client) }
 
     private var size: Int {
         max(1, min(order.allowance, service.settings.bucketSize, context.largestBucket(of: service.name)))
@@ -19,10 +20,10 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
 
     /// The bucket to grant; `nil` if the list has no work for this client.
     func bucket() throws -> Bucket? {
-        let base = try chooseBase()
+        if order.onlyConfirms, !isVouched { return nil }
+        let base = try order.onlyConfirms ? nil : chooseBase()
         if base?.isolatedSince != nil { return base }
-        let isVouched: Bool = trust.statuses.isVouched(order.client)
-        let portion: Int? = base.flatMap { self.portion(of: $0, isVouched: isVouched) }
+        let portion: Int? = base.flatMap { self.portion(of: $0) }
         let newUsers: Int = base == nil ? 0 : portion ?? size
         let known = try isVouched ? [] : knownAnswers(among: plannedSize(withNew: newUsers))
         let cover: Int = isVouched ? 0 : min(portion ?? 0, size / 2)
@@ -55,8 +56,20 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
 
     /// Whether ``bucket()`` has anything to choose from. It changes nothing.
     func hasWork() throws -> Bool {
-        try choice.hasBucket(for: order, in: queue) { try !isBlocked($0) }
-            || held.offers(for: order, in: service, limit: size).contains { try !isBlocked($0.bucket) }
+        guard order.onlyConfirms else {
+            return try choice.hasBucket(for: order, in: queue) { try !isBlocked($0) } || hasOffers()
+        }
+        return try isVouched && (mustAnnounceItself || hasOffers())
+    }
+
+    private func hasOffers() throws -> Bool {
+        try held.offers(for: order, in: service, limit: size).contains { try !isBlocked($0.bucket) }
+    }
+
+    /// A client that only confirms must count as present before the first result, or newcomers would confirm each other.
+    /// Its reservation does that, although the grant is refused.
+    private var mustAnnounceItself: Bool {
+        service.settings.trust == .sampled && !trust.statuses.isPresent(order.client, in: service.name)
     }
 
     /// Whether lease sizes are varied, so that a client cannot recognise a spot check by its small lease. This is not
@@ -70,10 +83,10 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
     /// A limit on the new users in a lease; `nil` for a full lease. A shard's last users are leased about half at a
     /// time, so that some remain to mix with their spot checks. A vouched client gets few, so that it soon returns for
     /// spot checks.
-    private func portion(of base: Bucket, isVouched: Bool) -> Int? {
+    private func portion(of base: Bucket) -> Int? {
         guard base.isFresh, variesSizes else { return nil }
         guard !isVouched else {
-            let roots: Int = trust.statuses.crew(of: service.name, at: context.now).vouched.count
+            let roots: Int = trust.statuses.crew(of: service.name).vouched.count
             return trust.statuses.workers(at: context.now) > roots ? Limits.vouchedSample : nil
         }
         var left: Int = queues[queue].waiting
@@ -162,7 +175,7 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
     /// Known answers that the client has not seen, and that nobody holds now.
     private func knownAnswers(among size: Int) throws -> [KnownAnswers.Row] {
         guard trust.known.count(in: service.name) > 0 else { return [] }
-        let isTrusted = trust.statuses.crew(of: service.name, at: context.now).trusted.contains(order.client)
+        let isTrusted = trust.statuses.crew(of: service.name).trusted.contains(order.client)
         let share = isTrusted ? min(service.settings.spotCheckShare, Limits.knownShare) : Limits.knownShare
         let whole = ServiceSettings.wholeShare
         let wanted = (size * share + context.draw(1, below: whole)) / whole

@@ -12,6 +12,8 @@ final class Comparison {
     private let service: Service
     private let crew: Crew
     private let isTrusted: Bool
+    /// A vouched client's `unknown` is not final. But nobody may be there to check it, so it is never drawn.
+    private let isSpared: Bool
     private let isQuarantined: Bool
     private let hasKnown: Bool
     private var evidence: [LeaseID: Evidence] = [:]
@@ -28,8 +30,9 @@ final class Comparison {
         self.lease = lease
         self.service = service
         isSampled = service.settings.trust == .sampled
-        crew = trust.statuses.crew(of: service.name, at: context.now)
+        crew = trust.statuses.crew(of: service.name)
         isTrusted = crew.trusted.contains(lease.client)
+        isSpared = crew.vouched.contains(lease.client) && context.version.includes(.safeDefaults)
         isQuarantined = trust.statuses.quarantined.contains(lease.client)
         hasKnown = trust.known.count(in: service.name) > 0
     }
@@ -42,7 +45,7 @@ final class Comparison {
         guard isSampled, !row.isFinal else { return }
         let position: Int = row.position
         var isDrawn: Bool {
-            context.draw(position, below: ServiceSettings.wholeShare) < service.settings.spotCheckShare
+            !isSpared && context.draw(position, below: ServiceSettings.wholeShare) < service.settings.spotCheckShare
         }
         row.needsSecond = !isTrusted || others.contains { counts($0) && !$0.row.isConditional } || isDrawn
         // Newcomers do not confirm each other. A trusted client's confirmation is drawn for a spot check like its other results.

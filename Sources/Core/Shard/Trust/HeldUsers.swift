@@ -32,7 +32,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
     func collect(from bucket: inout Bucket, for service: Service, lane: Lane, wasSampled: Bool = false) throws {
         let settings: ServiceSettings = service.settings
         guard settings.trust == .sampled || wasSampled, bucket.observed, bucket.waiting > 0 else { return }
-        let crew: Crew = trust.statuses.crew(of: service.name, at: context.now)
+        let crew: Crew = trust.statuses.crew(of: service.name)
         var reader = try VoteReader(bucket, in: observations)
         var networks: [LeaseID: Source?] = [:]
         var positions: [Voters: [Int]] = [:]
@@ -102,7 +102,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
         let entries = entries(of: order.service, lane: order.lane)
         guard !entries.isEmpty else { return [] }
 
-        let crew: Crew = trust.statuses.crew(of: service.name, at: context.now)
+        let crew: Crew = trust.statuses.crew(of: service.name)
         if crew.vouched.contains(order.client) { return share(of: order, among: entries, crew).offers(limit: limit) }
         // In a crowd, the results of one lease are spread over several clients.
         let portion = max(1, settings.bucketSize / Limits.confirmersPerLease)
@@ -121,7 +121,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
             guard let voters = trust.confirmations.voters[entry.first], confirmer.mayConfirm(voters, after: seconds),
                 !buckets.isBarred(order, from: entry)
             else { continue }
-            let count = min(entry.waiting, isCrowded ? portion : room, room)
+            let count = min(largestOffer(of: entry, by: voters, in: crew), isCrowded ? portion : room, room)
             let isDue = voters.isDisputed || !voters.includeAny(of: crew.trusted) || seconds >= Limits.spotCheckSeconds
             offers.append(Offer(bucket: entry.first, count: count, isDue: isDue))
             room -= count
@@ -135,9 +135,29 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
             guard let voters = trust.confirmations.voters[entry.first],
                 let priority = VouchedPriority(of: voters, for: order.client, in: crew)
             else { continue }
-            share.add(entry, as: priority)
+            share.add(largestOffer(of: entry, by: voters, in: crew), of: entry.first, as: priority)
         }
         return share
+    }
+
+    /// A newcomer's results go out in small parts, because most need no confirmation once it is trusted.
+    private func largestOffer(of entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew) -> Int {
+        let isSampled: Bool = voters.areOneNewcomer(in: crew) && context.version.includes(.safeDefaults)
+        return isSampled ? min(entry.waiting, Limits.newcomerSample) : entry.waiting
+    }
+
+    /// The clients whose results are left waiting, and would count if they were vouched for. The largest shares come first.
+    func unconfirmedShares(in service: ServiceName) -> [UnconfirmedShare] {
+        let crew: Crew = trust.statuses.crew(of: service)
+        let due: Timestamp = context.now.adding(seconds: crew.hasRoot ? -Limits.confirmationSeconds : 1)
+        var shares: [UnconfirmedShare] = []
+        for entry in Lane.allCases.flatMap({ entries(of: service, lane: $0) }) where entry.epoch <= due.milliseconds {
+            for voter in trust.confirmations.voters[entry.first]?.all ?? [] {
+                guard voter.network != nil, !crew.quarantined.contains(voter.client) else { continue }
+                shares.append(UnconfirmedShare(client: voter.client, service: service, users: entry.waiting))
+            }
+        }
+        return shares.summed
     }
 
     func count(into totals: inout ServiceTrust, lane: Lane) {

@@ -43,6 +43,10 @@ final class Reputations {
                 isQuarantined: isQuarantined, trustedFor: reliability.trustedFor, allies: allies.map(\.client))
         }
 
+        var isFlawless: Bool {
+            !reliability.trustedFor.isEmpty && reliability.agreement.disagreed == 0 && reliability.disputes == 0
+        }
+
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
             try Self(
                 reliability: coder.next(\.reliability), tracks: coder.next(\.tracks),
@@ -327,6 +331,8 @@ final class Reputations {
         }
         guard reputation.isQuarantined != before.isQuarantined || reputation.reliability.trustedFor != before.trustedFor
         else { return }
-        for shard in context.shards { channels.emit(.trustChanged(client: client, reputation.status), to: shard) }
+        var status: TrustStatus = reputation.status
+        status.isFlawless = context.version.includes(.safeDefaults) && reputation.isFlawless
+        for shard in context.shards { channels.emit(.trustChanged(client: client, status), to: shard) }
     }
 }

@@ -18,15 +18,23 @@ final class TrustStatuses {
     private var vouched: [ClientID: RootStatus] = [:]
     private var everVouched: Set<ClientID> = []
     private var earned: [ServiceName: Set<ClientID>] = [:]
+    private let context: ShardContext
     private let sql: StatementCache
 
-    init(_ sql: StatementCache) throws {
-        self.sql = sql
+    init(_ context: ShardContext) throws {
+        (self.context, sql) = (context, context.sql)
         try sql.forEach("SELECT client, status FROM trust_statuses") { try index($0.record(1), of: $0[0]) }
         try sql.forEach("SELECT client, status FROM root_statuses") { try index(root: $0.record(1), of: $0[0]) }
     }
 
     func isVouched(_ client: ClientID) -> Bool { vouched[client] != nil && !quarantined.contains(client) }
+
+    /// Whether a vouched client is at work in the service, so that others wait for it.
+    func isPresent(_ client: ClientID, in service: ServiceName) -> Bool {
+        guard let status = vouched[client] else { return false }
+        return status.isPresent(in: service, at: context.now)
+            || !context.version.includes(.safeDefaults) && status.oldLogIsExpectedEverywhere(at: context.now)
+    }
 
     /// The comparisons with partners that were vouched for and are now quarantined. They were counted as known answers.
     func withFallenRoots(among partners: [ClientAgreement]) -> Agreement {
@@ -35,9 +43,9 @@ final class TrustStatuses {
         }
     }
 
-    func crew(of service: ServiceName, at now: Timestamp) -> Crew {
+    func crew(of service: ServiceName) -> Crew {
         let roots: Set<ClientID> = Set(vouched.keys.filter(isVouched))
-        let hasRoot: Bool = roots.contains { vouched[$0]?.isPresent(in: service, at: now) == true }
+        let hasRoot: Bool = roots.contains { isPresent($0, in: service) }
         let relied: Set<ClientID> = hasRoot ? earned[service] ?? [] : trusted(for: service)
         return Crew(hasRoot: hasRoot, vouched: roots, trusted: relied.union(roots), quarantined: quarantined)
     }
@@ -81,11 +89,14 @@ final class TrustStatuses {
 
     func trusted(for service: ServiceName) -> Set<ClientID> { trusted[service] ?? [] }
 
-    func set(_ status: TrustStatus, of client: ClientID) throws {
+    /// Returns the services in which the client is newly trusted.
+    func set(_ status: TrustStatus, of client: ClientID) throws -> [ServiceName] {
+        let gained: [ServiceName] = status.trustedFor.filter { !trusted(for: $0).contains(client) }
         try sql.run("INSERT OR REPLACE INTO trust_statuses VALUES(?, ?)", client, status.encoded())
         quarantined.remove(client)
         for service in Array(trusted.keys) { trusted[service]?.remove(client) }
         index(status, of: client)
+        return gained
     }
 
     private func index(_ status: TrustStatus, of client: ClientID) {

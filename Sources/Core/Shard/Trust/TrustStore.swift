@@ -8,15 +8,20 @@ final class TrustStore {
     let known: KnownAnswers
     /// For each held queue that ``Acceptance`` has to go through: the next task.
     private(set) var reviews: [TaskKey]
+    /// The held buckets whose only voter has earned trust since, and which ``Acceptance`` has yet to go through.
+    private(set) var cleared: [TaskKey]
     private let context: ShardContext
     private let queues: TaskQueues
 
     init(context: ShardContext, queues: TaskQueues, cache: BucketCache) throws {
-        statuses = try TrustStatuses(context.sql)
+        statuses = try TrustStatuses(context)
         confirmations = try Confirmations(context.sql)
         known = try KnownAnswers(context, queues: queues, cache: cache)
         (self.context, self.queues) = (context, queues)
-        reviews = try (context.load("reviews") as [Int64]? ?? []).map { try TaskKey(columnValue: $0).orMalformed() }
+        func keys(_ name: String) throws -> [TaskKey] {
+            try (context.load(name) as [Int64]? ?? []).map { try TaskKey(columnValue: $0).orMalformed() }
+        }
+        (reviews, cleared) = try (keys("reviews"), keys("cleared"))
     }
 
     /// Has the held users of these services looked at again, because their results may count now.
@@ -29,6 +34,11 @@ final class TrustStore {
     func setReviews(_ keys: [TaskKey]) throws {
         reviews = keys
         try context.store("reviews", keys.map(\.rawValue))
+    }
+
+    func setCleared(_ keys: [TaskKey]) throws {
+        cleared = keys
+        try context.store("cleared", keys.map(\.rawValue))
     }
 
     /// How many clients work for a service, up to ``TrustLimits/countedCrew``. One shard sees too few leases to tell that alone.

@@ -7,9 +7,9 @@ struct VouchedShare {
     private var newcomers: [HeldUsers.Offer] = []
     private var rest: [HeldUsers.Offer] = []
 
-    mutating func add(_ entry: ReadyBuckets.Entry, as priority: VouchedPriority) {
-        let count: Int = priority == .sample ? min(entry.waiting, Limits.vouchedSample) : entry.waiting
-        let offer = HeldUsers.Offer(bucket: entry.first, count: count, isDue: true)
+    mutating func add(_ users: Int, of bucket: TaskKey, as priority: VouchedPriority) {
+        let count: Int = priority == .sample ? min(users, Limits.vouchedSample) : users
+        let offer = HeldUsers.Offer(bucket: bucket, count: count, isDue: true)
         switch priority {
         case .sample: samples.append(offer)
         case .newcomer: newcomers.append(offer)

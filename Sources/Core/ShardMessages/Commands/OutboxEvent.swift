@@ -42,7 +42,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     private enum Tag: UInt8, CaseTag {
         case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
         case trustChanged = 71, revert = 80, datasetDropped = 90, account = 110, measured = 120, rootChanged = 121
-        case review = 122, datasetChanged = 130, contactsFiled = 131, recovery = 132
+        case review = 122, datasetChanged = 130, contactsFiled = 131, recovery = 132, flawlessTrust = 133
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -61,7 +61,8 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .resultsAccepted(let client, let counts, let conclusive, let agreeing, let judged, let at):
             writer.put(Tag.resultsAccepted, client, counts, conclusive, agreeing, judged, at)
         case .compared(let client, let evidence): writer.put(Tag.compared, client, evidence)
-        case .trustChanged(let client, let status): writer.put(Tag.trustChanged, client, status)
+        case .trustChanged(let client, let status):
+            writer.put(status.isFlawless ? Tag.flawlessTrust : Tag.trustChanged, client, status)
         case .measured(let client, let evidence): writer.put(Tag.measured, client, evidence)
         case .rootChanged(let client, let status): writer.put(Tag.rootChanged, client, status)
         case .faults(let client, let fault, let count, let lease, let at):
@@ -93,6 +94,11 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
                 judged: reader.take(), at: reader.take())
         case .compared: self = try .compared(client: reader.take(), reader.take())
         case .trustChanged: self = try .trustChanged(client: reader.take(), reader.take())
+        case .flawlessTrust:
+            let client: ClientID = try reader.take()
+            var status: TrustStatus = try reader.take()
+            status.isFlawless = true
+            self = .trustChanged(client: client, status)
         case .measured: self = try .measured(client: reader.take(), reader.take())
         case .rootChanged: self = try .rootChanged(client: reader.take(), reader.take())
         case .faults:

@@ -28,6 +28,9 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
     package var isByID: Bool
     /// The length that the client has asked for.
     package var seconds: Int?
+    /// Whether the client takes only users whose results wait for a confirmation. Unless it is vouched for, it gets none:
+    /// it could otherwise seek out the results of its accomplices.
+    package var onlyConfirms: Bool = false
 
     package init(
         lease: LeaseID, client: ClientID, secret: SecretHash, service: ServiceName, lane: Lane, allowance: Int,
@@ -56,6 +59,7 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
             isProven: coder.field(10, \.isProven), network: coder.field(70, \.network),
             isByID: coder.field(110, \.isByID))
         order.seconds = try coder.field(120, \.seconds)
+        order.onlyConfirms = try coder.field(130, \.onlyConfirms)
         try coder.require(order.seconds.map { (1...Int(Int32.max)).contains($0) } ?? true, "seconds of a lease")
         return order
     }

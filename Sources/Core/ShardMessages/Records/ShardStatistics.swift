@@ -79,6 +79,8 @@ package struct ShardStatistics: Hashable, Sendable, PackedRecord {
     package var trust = TrustTotals()
     /// The cool-downs and throttles that keep clients from waiting work, from state version 9 on.
     package var restrictions: [Restriction] = []
+    /// From state version 16 on. The largest come first.
+    package var unconfirmed: [UnconfirmedShare] = []
 
     /// The counts of one service.
     package struct ServiceCounts: Hashable, Sendable, PackedRecord {
@@ -122,11 +124,13 @@ package struct ShardStatistics: Hashable, Sendable, PackedRecord {
         totals.history =
             try coder.trailing { $0.history.isEmpty && !$0.encodesTrust ? nil : $0.history } ?? ResultHistory()
         totals.trust = try coder.trailing { $0.encodesTrust ? $0.trust : nil } ?? TrustTotals()
-        totals.restrictions = try coder.trailing { $0.restrictions.isEmpty ? nil : $0.restrictions } ?? []
+        totals.restrictions = try coder.trailing { $0.encodesRestrictions ? $0.restrictions : nil } ?? []
+        totals.unconfirmed = try coder.trailing { $0.unconfirmed.isEmpty ? nil : $0.unconfirmed } ?? []
         return totals
     }
 
-    private var encodesTrust: Bool { trust != TrustTotals() || !restrictions.isEmpty }
+    private var encodesTrust: Bool { trust != TrustTotals() || encodesRestrictions }
+    private var encodesRestrictions: Bool { !restrictions.isEmpty || !unconfirmed.isEmpty }
 }
 
 /// The unfinished work that a new leader resumes.

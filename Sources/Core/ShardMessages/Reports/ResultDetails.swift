@@ -46,6 +46,8 @@ package struct ResultDetails: Hashable, Sendable {
     /// Whether the account asks not to be shown to viewers who are logged out.
     package var isOptedOut: Bool { hasFields && flags.contains("optedOut") }
 
+    package var isMadeUp: Bool { hasFields && flags.contains("demo") }
+
     /// The length of a list, according to the account's profile.
     package var listSize: Int? { count("listSize") }
 

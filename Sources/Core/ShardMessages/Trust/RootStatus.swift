@@ -44,11 +44,16 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
 
     package init() {}
 
-    /// Whether it is at work in a service. A client that was just vouched for is expected in all.
+    /// Whether it is vouched for, and has lately asked for work of the service.
     package func isPresent(in service: ServiceName, at now: Timestamp) -> Bool {
+        vouchedAt != nil && !hasLeft
+            && visits.contains { $0.service == service && $0.at.adding(seconds: Limits.presenceSeconds) > now }
+    }
+
+    /// Below state version 16, a client counts as present in every service for five minutes after it was vouched for.
+    package func oldLogIsExpectedEverywhere(at now: Timestamp) -> Bool {
         guard let vouchedAt, !hasLeft else { return false }
-        return vouchedAt.adding(seconds: Limits.arrivalSeconds) > now
-            || visits.contains { $0.service == service && $0.at.adding(seconds: Limits.presenceSeconds) > now }
+        return vouchedAt.adding(seconds: 300) > now
     }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
@@ -86,6 +91,9 @@ package struct TrustStatus: Hashable, Sendable, PackedRecord {
     package let trustedFor: [ServiceName]
     /// The partners that a quarantined client has agreed with.
     package let allies: [ClientID]
+    /// Whether it is trusted, and none of its results was ever found wrong or is in dispute. From state version 16 on.
+    /// Only the tag of its ``OutboxEvent`` encodes this, because other events follow the record.
+    package var isFlawless: Bool = false
 
     package init(isQuarantined: Bool, trustedFor: [ServiceName], allies: [ClientID] = []) {
         self.isQuarantined = isQuarantined

@@ -37,14 +37,14 @@ struct FlagsAndDirectionTests {
         try await TestNode.run(shards: 1) { node in
             try await node.set(["redundancy": 2, "maxDepth": 0], of: service)
             try await node.add(["a"], service: service)
-            for (number, flag) in [JSON.string("listShort"), "demo"].enumerated() {
+            for (number, flag) in [JSON.string("demo"), "listShort"].enumerated() {
                 let volunteer = try await node.registered(number)
                 let lease = try #require(try await volunteer.lease(service: service).json["leases"].array.first)
                 var row: [String: JSON] = ["screenName": "a", "flags": [flag]]
                 if service == "dmcheck" { row["verdict"] = "dm" } else { row["related"] = [["screenName": "b"]] }
                 #expect(try await volunteer.report(lease.id, [.object(row)]).json["accepted"] == 1)
             }
-            #expect(try await node.user("a")["verdicts"].array.map { $0["flags"] } == [["demo"]])
+            #expect(try await node.user("a")["verdicts"].array.map { $0["flags"] } == [["listShort"]])
         }
     }
 

@@ -93,13 +93,13 @@ extension Shards {
     /// Asks the slot's shard, then the others, until one grants.
     func pursue(
         _ ask: SlotAsk, of volunteer: Volunteer, service: ServiceName, home: ShardID, isProven: Bool = false,
-        isByID: Bool = false
+        isByID: Bool = false, onlyConfirms: Bool = false
     ) throws -> LeaseRecord? {
         var ask = ask
         var left = ids.filter { $0 != ask.lease.shard }
         while true {
             var order = order(ask, of: volunteer, service: service, home: home, isProven: isProven)
-            order.isByID = isByID
+            (order.isByID, order.onlyConfirms) = (isByID, onlyConfirms)
             if case .granted(let lease) = try grantAfterPreview(order) {
                 try apply(
                     .granted(slot: ask.slot, lease: ask.lease, users: lease.users.count, deadline: lease.deadline),

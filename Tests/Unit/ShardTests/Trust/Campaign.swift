@@ -43,20 +43,29 @@ final class Campaign {
     }
 
     /// Asks for one lease, starting at a random shard.
-    func lease(_ volunteer: Volunteer) throws -> LeaseRecord? {
+    func lease(_ volunteer: Volunteer, onlyConfirms: Bool = false) throws -> LeaseRecord? {
         let home = shards.home(of: volunteer.id)
         var reservation = shards.reservation(volunteer)
         reservation.normalShards.shuffle(using: &shards.random)
         guard case .reserved(let answer) = try shards.apply(.reserve(reservation), to: home),
             let ask = answer.slots.first
         else { return nil }
-        return try shards.pursue(ask, of: volunteer, service: .dmcheck, home: home, isProven: answer.isProven)
+        return try shards.pursue(
+            ask, of: volunteer, service: .dmcheck, home: home, isProven: answer.isProven, onlyConfirms: onlyConfirms)
+    }
+
+    /// Vouches for a volunteer, which then asks for confirmations. From then on, the others wait for it.
+    func addRoot(_ volunteer: Volunteer) throws {
+        try order(.vouch(volunteer.id, .given), about: volunteer)
+        if let lease = try lease(volunteer, onlyConfirms: true) { try shards.report(volunteer, lease) }
+        try settle()
     }
 
     /// Takes one lease and reports on all of it. The truth is `dm`.
     @discardableResult
-    func work(_ volunteer: Volunteer, saying verdict: Verdict = .dm) throws -> [ScreenName] {
-        guard let lease = try lease(volunteer) else { return [] }
+    func work(_ volunteer: Volunteer, saying verdict: Verdict = .dm, onlyConfirms: Bool = false) throws -> [ScreenName]
+    {
+        guard let lease = try lease(volunteer, onlyConfirms: onlyConfirms) else { return [] }
         leases.append(lease)
         for user in lease.users { seen[user.screenName, default: []].append(volunteer.id) }
         try shards.report(volunteer, lease, verdict)

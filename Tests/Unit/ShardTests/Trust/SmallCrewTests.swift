@@ -66,7 +66,7 @@ private struct SmallCrew {
         for _ in 0..<cell.users / 1000 { try campaign.add(1000) }
         all = try campaign.volunteers(1...UInt64(cell.volunteers))
         liars = Set(all.suffix(cell.liars).map(\.id))
-        if cell.hasRoot { try campaign.order(.vouch(all[0].id, .given), about: all[0]) }
+        if cell.hasRoot { try campaign.addRoot(all[0]) }
     }
 
     /// Whether each honest volunteer has met lies on 100 users, unless the liars are out.
