@@ -30,7 +30,7 @@ package struct ClusterScripts {
         }
     }
 
-    /// Makes a cluster. Returns the line that tells how to reach it.
+    /// Makes a playground. Returns the line that tells how to reach it.
     package mutating func up(count: Int) throws -> String {
         let nodes = (1...count).map(cluster.node)
         let (founder, others) = (nodes[0], Array(nodes.dropFirst()))
@@ -47,7 +47,7 @@ package struct ClusterScripts {
             Self.stop(nodes)
             note("the folder \(path) is kept for inspection; \(wipeHint)")
         }
-        try launch(founder)
+        try launch(founder, ["--playground"])
         try waitUntilReady(founder)
         try cluster.copyAuthority(of: founder)
         // The scripts need their own operator, because the founder's is revoked when that node is removed.

@@ -82,7 +82,7 @@ package enum Input: Sendable {
     case digested(ShardID, index: LogIndex, [UInt8]?)
     /// The space that the node's files take, and the load on them. Both are only reported, and decide nothing.
     case diskMeasured(bytes: Int, load: DatabaseLoad?)
-    case httpPortChecked(HTTPPortWarnings)
+    case warningsChanged(NodeWarnings)
     /// Transfer all leaderships while still serving requests (SIGTERM).
     case handOver
     /// Transfer the remaining leaderships, then refuse new requests and finish the pending ones.

@@ -46,7 +46,7 @@ struct NodeState: ClusterFacts, Sendable {
     /// 0 until it is measured.
     var bytesOnDisk: Int = 0
     var databaseLoad: DatabaseLoad?
-    var httpPort: HTTPPortWarnings = HTTPPortWarnings()
+    var warnings: NodeWarnings = NodeWarnings()
 
     /// Creates the state from disk. The node leads no group yet.
     init(_ restored: RestoredNode, rules: any NodeRules, seeds: [UInt64], peerSeed: UInt64, now: Moment) {
@@ -131,7 +131,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .digested(let shard, let index, let bytes):
             if has(shard) { groups[shard].digests.end(at: index, with: bytes) }
         case .diskMeasured(let bytes, let load): (bytesOnDisk, databaseLoad) = (bytes, load)
-        case .httpPortChecked(let warnings): httpPort = warnings
+        case .warningsChanged(let present): warnings = present
         case .handOver: handOver(drainsThen: false)
         case .drain: handOver(drainsThen: true)
         case .peer(let node, let message): handleMessage(message, from: node)

@@ -76,6 +76,8 @@ package struct NodeIdentity: Sendable {
     package var digest: @Sendable ([UInt8]) -> [UInt8]
     /// The operators of the first registry.
     package var foundingOperators: [Registry.Operator]
+    /// Whether the first registry is that of a playground.
+    package var foundsPlayground: Bool = false
     /// The secrets of the first registry.
     package var secrets = ClusterSecrets()
     /// Creates the successor of the current authority, or returns `nil` if that fails. With `isCompromised` there is no

@@ -15,6 +15,7 @@ package struct ShowClient: APIOperation {
         Self(), .GET, "/v1/clients/{id}", "A client's record and statistics; a client may read only its own",
         access: .clientOrOperator, answers: .json(200, "The client"), problems: [.forbidden, .notFound])
     @Path package var id: ClientID = .blank
+    @QueryItem(note: "also find out awaitsConfirmation, which asks every shard") package var unconfirmed: Bool = false
 }
 
 package struct ListOfferedServices: APIOperation {
@@ -94,6 +95,11 @@ extension Call {
 
     /// A client and its statistics.
     public static func client(_ id: String) -> Self where Answer == Client { Self(ShowClient()) { $0.$id = id } }
+
+    /// A client, with ``Client/awaitsConfirmation``.
+    package static func clientWithConfirmations(_ id: String) -> Self where Answer == Client {
+        Self(ShowClient(unconfirmed: true)) { $0.$id = id }
+    }
 
     /// The services that a client may take leases of. A client may ask only for itself.
     public static func services(offeredTo client: String) -> Self where Answer == Page<OfferedService> {
@@ -229,6 +235,8 @@ public struct Client: Model {
     public var reliability: Reliability?
     /// Whether an operator has vouched for it; shown to operators.
     public var vouched: Bool?
+    /// Whether some of its results are left waiting for a confirmation; only if that was asked for.
+    public var awaitsConfirmation: Bool?
 
     package static let schemaNote =
         "reason: why it is throttled or quarantined; invite, reliability, vouched: for operators; "

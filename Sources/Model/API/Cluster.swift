@@ -147,6 +147,8 @@ public struct Cluster: Model {
         public var certificateExpired: Bool?
         /// The address of a trusted proxy that passes volunteers on to it without their addresses.
         public var proxyWithoutClients: String?
+        /// Why it cannot reach Bluesky, where it would confirm results. Other volunteers do not wait for it meanwhile.
+        public var blueskyUnreachable: String?
 
         package init() {}
 
@@ -295,6 +297,8 @@ public struct Cluster: Model {
     public var minority: Bool?
     /// After the certificate authority was replaced: when older copies of `ca.pem` stop working. `nil` once they have.
     public var formerAuthorityEndsAt: Date?
+    /// `true` if it was founded with `--playground`.
+    public var playground: Bool?
 
     package static let schemaNote =
         "status: unavailable if not healthy, else degraded if a member does not answer, or a voter is missing or "

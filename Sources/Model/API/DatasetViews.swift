@@ -230,7 +230,8 @@ package struct DatasetWaits: Model {
         package static let schemaNote: String =
             "reason: noVolunteer, paused, noService, unconfirmed or behind; or, with a sentence in text, noVouchedVolunteer, "
             + "network (its budget is used up), "
-            + "sender (one cannot be used) or source (a group was not read whole); or, with client and until, coolDown or throttled"
+            + "sender (one cannot be used) or source (a group was not read whole); or, with client and until, coolDown or throttled; "
+            + "with unconfirmed, client is the one with the most results that are left waiting"
         package init() {}
     }
 

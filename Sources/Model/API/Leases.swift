@@ -78,6 +78,10 @@ public struct LeaseRequest: Model {
     /// Whether new work in another service ends the wait. An older node refuses the field.
     @Field(note: "true: new work in another service ends the wait") public var watchOthers: Bool? = nil
 
+    /// Whether to take only users whose results wait for a confirmation, as a node does.
+    @Field(note: "true: only users whose results wait for a confirmation; a client that is not vouched for gets none")
+    package var onlyConfirm: Bool? = nil
+
     package init() { self.init(count: 1) }
 
     /// Creates a request.

@@ -39,8 +39,9 @@ package struct Visit: Sendable {
 package protocol PageSource: Sendable {
     /// Whether the visitor has an operator's rights.
     var isOperator: Bool { get }
-    /// Whether it has shown a token or a session. Loopback alone allows no change, and shows no dataset.
+    /// Whether it has shown a token or a session. Loopback alone allows no change.
     var isSignedIn: Bool { get }
+    var isPlayground: Bool { get }
     /// The cluster's nodes, as far as this one knows.
     var nodeCount: Int { get }
 
@@ -59,6 +60,12 @@ package protocol PageSource: Sendable {
 
     /// What clients reported about a user. The origin of a verdict also counts all their other work.
     func observations(of user: String, in service: String) async throws -> [Detailed<ClientObservation>]
+}
+
+extension PageSource {
+    /// Whether the page may name accounts, datasets and clients. Loopback is not enough: other users of the machine come from
+    /// there, and so do the visitors of a proxy.
+    var maySeeNames: Bool { isSignedIn || isPlayground }
 }
 
 /// The cluster's statistics, with the counts of every service that has tasks.

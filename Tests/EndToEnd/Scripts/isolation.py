@@ -16,6 +16,8 @@ def isolate():
         del os.environ[name]
     os.environ["DMCHECK_BIN"] = os.path.abspath(program) if "/" in program else program
     os.environ.update(dict.fromkeys(["DMCHECK_BLUESKY_URL", "DMCHECK_BLUESKY_LINK_URL", "DMCHECK_X_URL"], "http://127.0.0.1:9"))
+    # Most tests are about something else than invites and spot checks. The others set this to "false".
+    os.environ["DMCHECK_PLAYGROUND"] = "true"
 
     # Tests put paths into command lines and LD_PRELOAD, where a space or a colon would end them.
     if not re.fullmatch(r"/[A-Za-z0-9/._-]*", os.environ.get("TMPDIR", "")):

@@ -7,6 +7,8 @@ import Values
 /// The settings with which a simulated cluster is founded.
 package struct ClusterDesign: Sendable {
     package var stateVersion = StateVersion.newest
+    /// Most simulations are about something else than invites and spot checks.
+    package var isPlayground: Bool = true
     package var shardCount = 4
     package var replicationFactor = 3
     /// The zone and the weight of each node, in order of creation. Further nodes begin at the start again.
@@ -57,6 +59,7 @@ package struct ClusterDesign: Sendable {
         }
         identity.secrets.gossip = [ClusterSecrets.GossipKey(number: 1, bytes: [UInt8](repeating: 1, count: 32))]
         identity.stateVersion = stateVersion
+        identity.foundsPlayground = isPlayground && stateVersion >= StateVersion.safeDefaults
         identity.keptLogBytes = keptLogBytes
         identity.mostLogBytes = mostLogBytes
         identity.secretDigest = hasSecret ? digest([7]) : []

@@ -24,7 +24,7 @@ package final class Trace {
     private func log(_ input: Input, to node: SimulatedNode) {
         switch input {
         case .tick, .persisted, .applied, .answered, .checkpointed, .digesting, .digested, .datagram, .forwarding,
-            .diskMeasured, .httpPortChecked:
+            .diskMeasured, .warningsChanged:
             return
         case .peer(let peer, let message):
             for line in lines(message, peer: node.cluster.name(of: peer)) { log(node, "<- \(line)") }

@@ -80,6 +80,9 @@ __attribute__((constructor)) static void isolate_tests(void) {
     // Otherwise a command would find the node in ./dmcheck-data.
     setenv("DMCHECK_DATA", scratch, true);
 
+    // Most tests are about something else than invites and spot checks. The others set this to "false".
+    setenv("DMCHECK_PLAYGROUND", "true", true);
+
     setenv("DMCHECK_BLUESKY_URL", "http://127.0.0.1:9", true);
     setenv("DMCHECK_BLUESKY_LINK_URL", "http://127.0.0.1:9", true);
     setenv("DMCHECK_X_URL", "http://127.0.0.1:9", true);

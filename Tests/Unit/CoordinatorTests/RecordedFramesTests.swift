@@ -217,9 +217,9 @@ struct RecordedFramesTests {
 
     private var portWarnings: [PeerMessage] {
         var report = NodeReport(replicas: [], clockOffsetMilliseconds: 1)
-        report.condition.httpPort.certificateExpiresAt = now
-        report.condition.httpPort.isCertificateExpired = true
-        report.condition.httpPort.proxyWithoutClients = "192.0.2.1"
+        report.condition.warnings.certificateExpiresAt = now
+        report.condition.warnings.isCertificateExpired = true
+        report.condition.warnings.proxyWithoutClients = "192.0.2.1"
         return [.answer(CallID(rawValue: 77), .report(report))]
     }
 

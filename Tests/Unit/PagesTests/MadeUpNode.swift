@@ -9,6 +9,7 @@ struct MadeUpNode: PageSource {
     let cluster: Cluster
     let isOperator: Bool = true
     let isSignedIn: Bool = false
+    let isPlayground: Bool = false
     var nodeCount: Int { cluster.members.count }
 
     func clusterPage() async throws -> String {

@@ -36,6 +36,8 @@ package struct VolunteerConfiguration: Sendable {
     /// Whether it leases only the users of one small run until its checker has given a result. Users that are leased
     /// and not reported count against the budget of its whole network.
     package var triesCheckerFirst: Bool = false
+    /// Whether it takes only users whose results wait for a confirmation.
+    package var onlyConfirms: Bool = false
     /// The client's id, for messages that name an operator's command.
     var clientID: String = "ID"
 

@@ -108,6 +108,8 @@ package enum VolunteerNotice: Hashable, Sendable {
         case pause
         /// Other processes with the same profile hold leases.
         case others
+        /// Nobody confirms its results.
+        case confirmation
     }
 
     case registered
@@ -142,7 +144,8 @@ package enum VolunteerNotice: Hashable, Sendable {
     package var isWarning: Bool {
         switch self {
         case .registered, .resumed, .granted, .reported, .waiting(.work, _), .waiting(.window, _),
-            .waiting(.ownLimit, _), .waiting(.network, _), .waiting(.pause, _), .waiting(.dailyLimit, _), .limitReached:
+            .waiting(.ownLimit, _), .waiting(.network, _), .waiting(.pause, _), .waiting(.dailyLimit, _),
+            .waiting(.confirmation, _), .limitReached:
             false
         case .rowRefused, .moreRefused, .reportRefused, .leasesLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
             .moreRemarks, .checkerFailed, .failsOn, .givenBackInDoubt, .resting, .waiting, .registeringAgain, .notSaved,
@@ -253,4 +256,6 @@ package struct VolunteerTotals: Hashable, Sendable {
     /// Failures of the checker.
     package var crashes = 0
     package var outlook = Outlook()
+
+    package init() {}
 }

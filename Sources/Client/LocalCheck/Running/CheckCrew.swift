@@ -136,10 +136,15 @@ struct CheckCrew: Sendable {
     /// the rows are uploaded, because their buckets are formed as they arrive.
     static func prepare(for plan: CheckPlan, socket: String) async throws {
         try await ClusterClient.with(ClusterClient(nodes: [NodeAddress(socket: socket)])) { client in
+            // The rise of the state version would overwrite these settings in the saved work of an earlier release.
+            while try await client.send(.cluster()).stateVersion < StateVersion.newest {
+                try await Task.sleep(for: .milliseconds(20))
+            }
             _ = try await client.send(
                 .changeSettings(
                     .object([
-                        "unreportedUsersPerSource": many, "requestsPerSecondPerClient": .integer(1_000_000),
+                        "enrollment": .string("open"), "unreportedUsersPerSource": many,
+                        "requestsPerSecondPerClient": .integer(1_000_000),
                         "malfunction": .object(["enabled": .bool(false)]),
                     ])))
             for platform in Platform.allCases {
@@ -165,7 +170,7 @@ struct CheckCrew: Sendable {
         // A list of millions can take days at X's rate limit.
         var settings: [String: JSONValue] = [
             "maxLeaseSeconds": .integer(7 * 86_400), "coolDownSeconds": .integer(7 * 86_400),
-            "maxWaitSeconds": .integer(30 * 86_400), "maxAttempts": .integer(100),
+            "maxWaitSeconds": .integer(30 * 86_400), "maxAttempts": .integer(100), "trust": .string("off"),
         ]
         if question == .dm || terms.requestsInFlight > 1 { settings["bucketSize"] = .integer(Int64(bucketSize)) }
         guard question != .dm else { return settings }

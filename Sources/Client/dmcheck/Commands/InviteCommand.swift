@@ -39,7 +39,6 @@ struct InviteCommand: AsyncParsableCommand {
             for note in notes(on: made, try? await cluster.answer(to: .settings).value) {
                 Terminal.printError("dmcheck: \(note)")
             }
-            if !vouch, let advice = try? await adviceOnSpotChecks() { Terminal.printError("dmcheck: \(advice)") }
         }
 
         /// Notes for the operator: who can reach the link, whether the page for volunteers is on, and whether an invite
@@ -74,32 +73,6 @@ struct InviteCommand: AsyncParsableCommand {
                 notes.append("nobody can join without an invite")
             }
             return notes
-        }
-
-        /// Advice about the services in use in which one result decides; `nil` if there are none.
-        private func adviceOnSpotChecks() async throws -> String? {
-            let services: [(service: Service, counts: Counts)] = try await cluster.connected { client in
-                var found: [(service: Service, counts: Counts)] = []
-                for try await service in client.items(of: .services) where service.state != "revoked" {
-                    found.append((service, try await client.send(.counts(service: service.name))))
-                }
-                return found
-            }
-            let busy: [Service] = services.filter { $0.counts.unfinished > 0 }.map(\.service)
-            let used: [Service] = busy.isEmpty ? services.filter { $0.counts.done > 0 }.map(\.service) : busy
-            guard !used.isEmpty else {
-                // Nothing tells yet which platform and questions the operator wants, unless she has chosen already.
-                guard services.allSatisfy(\.service.takesOneResult) else { return nil }
-                return "one volunteer's result decides, because spot checks are off. If strangers take part, turn "
-                    + "them on for each service that you will use (\(cluster.advice("service list"))): "
-                    + cluster.advice("service set SERVICE trust=sampled")
-            }
-            let unchecked: [String] = used.filter(\.takesOneResult).map(\.name)
-            guard let first = unchecked.first else { return nil }
-            return
-                "one volunteer's result decides in \(unchecked.joined(separator: ", ")), because spot checks are off. "
-                + "If strangers take part, turn them on for each service that you use: "
-                + cluster.advice("service set \(first) trust=sampled")
         }
     }
 
@@ -145,12 +118,6 @@ extension ClusterOptions {
     fileprivate var openEnrollment: String {
         "enrollment is open, so anybody can join without an invite, or with one that has ended; to require one: "
             + advice("settings set enrollment=invite")
-    }
-}
-
-extension Service {
-    fileprivate var takesOneResult: Bool {
-        settings["trust"] != .string("sampled") && settings["redundancy"] == .integer(1)
     }
 }
 

@@ -102,7 +102,7 @@ struct StartCommand: AsyncParsableCommand {
             valueName: "cidr"))
     var trustedProxies: [String] = []
 
-    @Flag(help: "Require an operator's token for the console and metrics, even on this machine.")
+    @Flag(help: "Require an operator's token for the Cluster page and metrics, even on this machine.")
     var protectPages = false
 
     @Option(help: "Shards of a new cluster, 1 to 1024 (default: 16).")
@@ -114,7 +114,7 @@ struct StartCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("bluesky-url"),
         help: ArgumentHelp(
-            "Where the page for volunteers looks accounts up (default: \(WebAddress.bluesky.base)).", valueName: "url"))
+            "Where the node and its pages look accounts up (default: \(WebAddress.bluesky.base)).", valueName: "url"))
     var blueskyURL: String?
 
     @Option(help: ArgumentHelp("A JSON file with these settings.", valueName: "file"), completion: .file())
@@ -123,18 +123,21 @@ struct StartCommand: AsyncParsableCommand {
     @Flag(name: .customLong("insecure-http"), help: "Plain HTTP, on loopback only.")
     var insecureHTTP = false
 
-    @Flag(help: "Check Bluesky accounts in this process too, as a volunteer that is vouched for.")
-    var work: Bool = false
-
     @Flag(
-        help:
-            "For one person: implies --insecure-http and --work, and opens the console. In a new cluster, other volunteers need an invite."
-    )
+        inversion: .prefixedNo,
+        help: "Take all work on Bluesky, or none. By default, the node only confirms the results of other volunteers.")
+    var work: Bool?
+
+    @Flag(help: "For one person: implies --insecure-http and --work, and opens the console.")
     var open: Bool = false
+
+    @Flag(help: "Found a cluster for trying things, on loopback only: anybody may register, and is believed.")
+    var playground: Bool = false
 
     private var flags: [String: StartFlag] {
         var flags: [String: StartFlag] = insecureHTTP || open ? ["insecureHTTP": .flag(true)] : [:]
-        if work || open { flags["work"] = .flag(true) }
+        flags["work"] = (work ?? (open ? true : nil)).map(StartFlag.flag)
+        if playground { flags["playground"] = .flag(true) }
         if protectPages { flags["protectPages"] = .flag(true) }
         let texts = [
             "data": data, "name": name, "http": http, "peer": peer, "advertise": advertise, "zone": zone,
@@ -200,30 +203,27 @@ struct StartCommand: AsyncParsableCommand {
         guard !open || configuration.http.isLoopback else {
             throw ValidationError("--open serves only this machine; leave --http out, or give --work instead.")
         }
-        let volunteer: OwnVolunteer? = settings.work ? try OwnVolunteer(for: configuration, logger: logger) : nil
+        let volunteer: OwnVolunteer = try OwnVolunteer(settings.work, for: configuration, logger: logger)
         let isNew: Bool = configuration.join.isEmpty && !configuration.hasDataFolder
         var working: Task<Void, Never>?
         defer { working?.cancel() }
         try await NodeProgram.run(configuration, logger: logger) { node in
             if open {
                 if isNew { Terminal.printError(Welcome.newConsole(in: configuration.dataFolder)) }
-                try await Self.openConsole(of: OwnNode(configuration), requiringInvites: isNew)
+                try await Self.openConsole(of: OwnNode(configuration))
             }
-            working = volunteer.map { volunteer in Task { await volunteer.work() } }
+            working = Task { await volunteer.work(with: node.volunteerAccess) }
             guard Terminal.isWatched else { return }
             let hasToken = FileManager.default.fileExists(atPath: "\(configuration.dataFolder)/operator.token")
             Terminal.printError(
                 Welcome.text(
-                    for: configuration, at: node.http, hasToken: hasToken, isWorking: settings.work,
+                    for: configuration, at: node.http, hasToken: hasToken, isWorking: settings.work == .allWork,
                     environment: ProcessInfo.processInfo.environment))
         }
     }
 
-    private static func openConsole(of node: OwnNode, requiringInvites: Bool) async throws {
+    private static func openConsole(of node: OwnNode) async throws {
         try await ClusterClient.with(node.operatorsClient()) { client in
-            if requiringInvites {
-                _ = try await client.send(.changeSettings(.object(["enrollment": .string("invite")])))
-            }
             let link: String = try await client.send(.signInLink).link
             Terminal.output(link)
             Browser.open(link)

@@ -38,14 +38,14 @@ package struct StartSettings: Hashable, Sendable {
     /// Addresses or ranges of proxies that are trusted to report a client's address.
     package var trustedProxies: [String]
     package var protectPages: Bool
-    /// Whether a volunteer runs in the node's process.
-    var work: Bool
+    var work: OwnVolunteer.Scope
+    var playground: Bool
 
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
         "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "blueskyLinkURL", "httpCertificate", "httpKey",
         "memory",
-        "publicURL", "work", "expect", "clusterSecretFile", "operatorTokenFile",
+        "publicURL", "work", "expect", "clusterSecretFile", "operatorTokenFile", "playground",
     ]
 
     /// Merges and validates the settings.
@@ -90,7 +90,8 @@ package struct StartSettings: Hashable, Sendable {
         joinTokenFile = try await reader.text("joinTokenFile")
         trustedProxies = try await reader.texts("trustedProxy") ?? []
         protectPages = try await reader.flag("protectPages") ?? false
-        work = try await reader.flag("work") ?? false
+        work = try await reader.flag("work").map { $0 ? .allWork : .nothing } ?? .confirmations
+        playground = try await reader.flag("playground") ?? false
         guard Self.isLabel(name) else { throw CommandFailure("name is '\(name)'; give \(Self.labelRule)") }
         guard Self.isZone(zone) else { throw CommandFailure("zone is '\(zone)'; give \(Self.labelRule)") }
     }
@@ -231,7 +232,7 @@ extension StartSettings {
             }
             configuration.shortLinks = address
         }
-        configuration.hasOwnVolunteer = work
+        configuration.hasOwnVolunteer = work == .allWork
         configuration.publicURL = try publicURL.map {
             guard let address = Self.publicAddress($0) else {
                 throw CommandFailure("publicURL is '\($0)'; write it as \(Self.publicRule)")
@@ -245,6 +246,11 @@ extension StartSettings {
         configuration.publicCertificate = try publicCertificate()
         configuration.trustedProxies = proxies
         configuration.protectPages = protectPages
+        configuration.foundsPlayground = playground
+        if playground, let option = configuration.publicOption {
+            throw ValidationError(
+                "--playground lets anybody register, so it is refused with \(option); leave one of them out")
+        }
         return configuration
     }
 

@@ -97,7 +97,7 @@ package struct ClusterView: Hashable, Sendable {
         /// The space that its files take; 0 if it does not say.
         package var bytesOnDisk: Int = 0
         package var load: DatabaseLoad?
-        package var httpPort: HTTPPortWarnings?
+        package var warnings: NodeWarnings?
         /// Whether its report did not arrive.
         package var isSilent: Bool = false
         /// Whether it is silent although it evidently runs.

@@ -34,7 +34,7 @@ extension ClusterView {
             shown.findings = survey.reports[member.node]?.condition.findings ?? []
             shown.bytesOnDisk = survey.reports[member.node]?.condition.bytesOnDisk ?? 0
             shown.load = survey.reports[member.node]?.condition.load
-            shown.httpPort = survey.reports[member.node]?.condition.httpPort
+            shown.warnings = survey.reports[member.node]?.condition.warnings
             shown.isSilent = survey.reports[member.node] == nil
             shown.isBlocked = shown.isSilent && node.peers.isHeard(member.node, at: node.now.monotonic)
             shown.unlinked = (survey.reports[member.node]?.condition.unlinked ?? []).filter {

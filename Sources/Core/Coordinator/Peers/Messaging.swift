@@ -173,7 +173,7 @@ extension NodeState {
         report.condition.findings = findings
         report.condition.bytesOnDisk = bytesOnDisk
         report.condition.load = databaseLoad
-        report.condition.httpPort = httpPort
+        report.condition.warnings = warnings
         report.condition.unheard = peers.unheard(registry: registry, at: now.monotonic)
         report.condition.followers = followerReports
         report.condition.unlinked = registry.members.map(\.node).filter {

@@ -222,7 +222,7 @@ package struct NodeReport: Sendable, PackedRecord {
         package var isStrained: Bool = false
         package var writeMilliseconds: Int = 0
         package var slowCopiesTo: [NodeID] = []
-        package var httpPort: HTTPPortWarnings = HTTPPortWarnings()
+        package var warnings: NodeWarnings = NodeWarnings()
 
         package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
             // Field 5 holds only 32 bits, so a larger size follows in a field of its own.
@@ -237,8 +237,8 @@ package struct NodeReport: Sendable, PackedRecord {
                 isAtCapacity: coder.field(10, \.isAtCapacity), isStrained: coder.field(11, \.isStrained),
                 writeMilliseconds: coder.field(12, \.writeMilliseconds),
                 slowCopiesTo: coder.repeated(13, \.slowCopiesTo),
-                httpPort: coder.repeated(14) { $0.httpPort == HTTPPortWarnings() ? [] : [$0.httpPort] }.first
-                    ?? HTTPPortWarnings())
+                warnings: coder.repeated(14) { $0.warnings == NodeWarnings() ? [] : [$0.warnings] }.first
+                    ?? NodeWarnings())
         }
     }
 

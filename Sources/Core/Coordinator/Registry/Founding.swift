@@ -10,17 +10,18 @@ extension Registry {
     static func founding(_ identity: NodeIdentity, at moment: Timestamp) -> Registry {
         var registry = Registry()
         registry.cluster = identity.cluster
+        registry.isPlayground = identity.foundsPlayground
         var founder = Member(identity)
         founder.joined = 1
         registry.members = [founder]
         registry.services = [
             Service(name: .dmcheck, schema: .verdict, state: .active, settings: ServiceSettings())
         ]
-        if let sample = ServiceName("profile-sample") {
-            registry.services.append(
-                Service(name: sample, schema: .verdict, state: .paused, settings: ServiceSettings()))
-        }
         registry.adopt(stateVersion: identity.stateVersion)
+        if let sample = ServiceName("profile-sample") {
+            _ = registry.put(sample, ServiceChange(schema: .verdict, settings: []))
+            _ = registry.set(sample, .paused)
+        }
         registry.operators = identity.foundingOperators
             .map { Operator(name: $0.name, secret: $0.secret, createdAt: moment, node: $0.node) }
             .sorted { $0.name < $1.name }

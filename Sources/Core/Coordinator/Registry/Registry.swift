@@ -51,6 +51,8 @@ package struct Registry: Hashable, Sendable {
     package internal(set) var services: [Service] = []
     /// The cluster's settings.
     package internal(set) var settings = ClusterSettings()
+    /// Whether the cluster was founded for trying things. It then lacks the ``SafeDefaults``.
+    package internal(set) var isPlayground: Bool = false
     /// In order of their names.
     package internal(set) var operators: [Operator] = []
     /// The most recently revoked operators, oldest first.
@@ -187,6 +189,10 @@ package struct Registry: Hashable, Sendable {
                 _ = put(name, ServiceChange(schema: question.schema, platform: platform, settings: settings))
             }
         }
+        if brings(StateVersion.safeDefaults), !isPlayground {
+            SafeDefaults.apply(to: &settings)
+            for position in services.indices { SafeDefaults.apply(toExisting: &services[position]) }
+        }
         // From version 3 on, the shards learn of each version from their configuration.
         if newer > stateVersion, newer >= StateVersion.relationsAndTrust { changed(configuration: true) }
         stateVersion = newer
@@ -197,7 +203,7 @@ package struct Registry: Hashable, Sendable {
         return counted < Limits.services && services.count < ShardMessages.Limits.servicesEver
     }
 
-    private mutating func put(_ name: ServiceName, _ change: ServiceChange) -> RegistryOutcome {
+    mutating func put(_ name: ServiceName, _ change: ServiceChange) -> RegistryOutcome {
         let position = services.firstIndex { $0.name == name }
         guard position != nil || hasRoomForService else { return .refused(.tooManyServices) }
         let old = position.map { services[$0] }
@@ -208,6 +214,7 @@ package struct Registry: Hashable, Sendable {
             ?? Service(
                 name: name, schema: change.schema ?? .verdict, platform: change.platform ?? .first, state: .active,
                 settings: ServiceSettings())
+        if old == nil, stateVersion >= StateVersion.safeDefaults, !isPlayground { SafeDefaults.apply(toNew: &service) }
         for setting in change.settings { service.settings[setting.name] = setting.value }
         if let names = change.discoverFor { service.settings.discoverFor = names }
         if let direction = change.direction { service.settings.direction = direction }
@@ -222,7 +229,7 @@ package struct Registry: Hashable, Sendable {
         return .service(service, created: old == nil)
     }
 
-    private mutating func set(_ name: ServiceName, _ state: Service.State) -> RegistryOutcome {
+    mutating func set(_ name: ServiceName, _ state: Service.State) -> RegistryOutcome {
         guard let position = services.firstIndex(where: { $0.name == name }) else { return .refused(.unknownService) }
         guard services[position].state != state else { return .service(services[position], created: false) }
         guard services[position].state != .revoked else { return .refused(.revoked) }
@@ -296,6 +303,7 @@ extension Registry: NumberedRecord {
         registry.endedSecrets = try coder.repeated(23, \.endedSecrets)
         registry.lastBackupAt = try coder.time(24, \.lastBackupAt)
         registry.clocks = try ClockHistory(coder.repeated(30, \.clocks.eras))
+        registry.isPlayground = try coder.field(31, \.isPlayground)
         try coder.require(registry.shardCount <= ShardID.valid.upperBound, "shard count")
         return registry
     }

@@ -37,18 +37,25 @@ extension Wording {
             + "count as one network: have it send X-Forwarded-For, in nginx with "
             + "\"proxy_set_header X-Forwarded-For $remote_addr;\""
     }
+
+    package static func cannotReachBluesky(_ node: String, because cause: String) -> String {
+        "\(node) cannot reach Bluesky (\(cause)), so it confirms no results, and nobody waits for it"
+    }
 }
 
 extension ClusterReport {
-    /// One line for each public certificate that ends soon or has ended, and for each proxy that names no clients. They
-    /// keep volunteers away, although the status stays `healthy`.
-    package var httpPortWarnings: [String] {
+    /// One line for each public certificate that ends soon or has ended, each proxy that names no clients, and each node that
+    /// cannot reach Bluesky. They hinder the work, although the status stays `healthy`.
+    package var warnings: [String] {
         members.flatMap { member -> [String] in
             let certificate: String? = member.certificateExpiresAt.map {
                 Wording.publicCertificate(of: member.name, expiresAt: $0, isExpired: member.certificateExpired == true)
             }
             let proxy: String? = member.proxyWithoutClients.map { Wording.proxyWithoutClients(at: $0, of: member.name) }
-            return [certificate, proxy].compactMap(\.self)
+            let bluesky: String? = member.blueskyUnreachable.map {
+                Wording.cannotReachBluesky(member.name, because: $0)
+            }
+            return [certificate, proxy, bluesky].compactMap(\.self)
         }
     }
 

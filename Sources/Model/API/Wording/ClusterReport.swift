@@ -27,7 +27,8 @@ package struct ClusterReport: Sendable {
 
     /// The notes, the advice, and then a line that begins with the status. Scripts wait for `healthy, balanced`.
     package var summary: [String] {
-        let lines: [String] = notes + [zoneTolerance, advice].compactMap(\.self)
+        let playground: String? = cluster.playground == true ? Wording.playground : nil
+        let lines: [String] = [playground].compactMap(\.self) + notes + [zoneTolerance, advice].compactMap(\.self)
         guard status == .healthy else { return lines + ["\(status.rawValue): \(explanation)"] }
         let spare: [String] = cluster.survivesFailures.map { [tolerance(of: $0)] } ?? []
         return lines + spare + [cluster.balanced ? "healthy, balanced" : "healthy, not balanced"]
@@ -58,7 +59,7 @@ package struct ClusterReport: Sendable {
                 lines.append("\(member.name)'s clock is \(Wording.number(offset)) s off: it leads only if no other can")
             }
         }
-        lines += addressNotes + httpPortWarnings.map { "warning: \($0)" }
+        lines += addressNotes + warnings.map { "warning: \($0)" }
         lines += voterNotes + cluster.shards.flatMap(stalls)
         lines += damage(includingReplaced: true)
         if let note = Wording.capacity(of: cluster.members) { lines.append(note) }

@@ -2,6 +2,13 @@ import Foundation
 
 /// Formats values for display.
 package enum Wording {
+    package static let playground: String =
+        "this cluster is a playground: it began without invites and spot checks, and is only for trying things"
+
+    /// The screen names of the volunteers in a node's process: that of `--work`, and the one that only confirms.
+    package static let ownVolunteer: String = "organiser"
+    package static let confirmingNode: String = "dmcheck_node"
+
     package static func time(_ moment: Date) -> String { JSONCoding.text(moment) }
 
     /// For the log and the status, while clients that trust only the replaced authority are still served.

@@ -16,6 +16,8 @@ package struct DatasetAccess: Sendable {
         package let hasOwnVolunteer: Bool
         /// Set if the node's proxy makes all volunteers look like one network.
         package var proxyWarning: String?
+        /// Set while the node's own volunteer cannot reach Bluesky.
+        package var blueskyWarning: String?
 
         var clocks: ClockHistory { registry()?.clocks ?? ClockHistory() }
 

@@ -131,6 +131,10 @@ package struct DatasetPace {
             note(.behind, where: isOpen)
         }
         note(.unconfirmed, where: \.needsSecondClient)
+        if let last = waits.indices.last, waits[last].reason == DatasetWaits.Reason.unconfirmed.rawValue {
+            waits[last].client = services.compactMap(reasons.mostUnconfirmed).first.map { "\($0.client)" }
+            waits[last].text = platform == .bluesky ? reasons.blueskyWarning : nil
+        }
         return waits
     }
 }

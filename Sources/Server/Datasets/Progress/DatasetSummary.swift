@@ -78,8 +78,7 @@ private struct Obstacles {
                     sentences.append("\(WaitingReasons.accounts(count, on: platform)) for \(question): \(fault).")
                 } else if let service = registry.service(question.service(on: platform)) {
                     if !isAttended(record, progress, on: platform) { unattended.append(question) }
-                    let remedy: String = reasons.howToConfirm(in: service)
-                    if !remedies.contains(remedy),
+                    if let remedy = reasons.howToConfirm(in: service), !remedies.contains(remedy),
                         progress.accounts(where: { $0.platform == platform && $0.needsSecondClient }) > 0
                     {
                         remedies.append(remedy)
@@ -108,9 +107,9 @@ private struct Obstacles {
         }
         let undecided: Int = progress.accounts(where: \.needsSecondClient)
         if undecided > 0 {
-            sentences.append(
-                "\(WaitingReasons.accounts(undecided)) for another volunteer to confirm the first volunteer's result. "
-                    + remedies.joined(separator: " "))
+            let fact: String =
+                "\(WaitingReasons.accounts(undecided)) for another volunteer to confirm the first volunteer's result."
+            sentences.append(([fact] + remedies).joined(separator: " "))
         }
         return sentences
     }

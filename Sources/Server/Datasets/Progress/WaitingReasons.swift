@@ -11,11 +11,13 @@ package struct WaitingReasons: Sendable {
     /// The clients whose cool-down comes from a revert of their results.
     private var reverted: Set<ClientID> = []
     private let proxyWarning: String?
+    let blueskyWarning: String?
 
     package init(registry: Registry, totals: ShardStatistics, asking access: DatasetAccess) async {
         self.registry = registry
         self.totals = totals
         proxyWarning = access.environment.proxyWarning
+        blueskyWarning = access.environment.blueskyWarning
         guard totals.leasesGranted > 0, totals.services.contains(where: \.counts.isIdle) else { return }
 
         // This only explains a wait, so a shard that cannot be read does not fail the request.
@@ -80,9 +82,10 @@ package struct WaitingReasons: Sendable {
         if let fault = Self.fault(of: service) { return ["\(Self.accounts(waiting)): \(fault)."] }
         let trust: ServiceTrust = totals.trust.services.first { $0.service == name } ?? ServiceTrust(service: name)
         let others: Int = waiting - trust.awaitingSecond - trust.awaitingThird
-        guard counts.leased == 0 || others <= 0 else { return [] }
+        // A lone volunteer may work for hours, and the operator must learn early that nobody confirms it.
+        guard counts.leased == 0 || others <= 0 || loneVolunteer(in: name) != nil else { return [] }
         var sentences: [String] = limits(on: [name])
-        if others > 0, !totals.isAllInCoolDown([name]) {
+        if others > 0, counts.leased == 0, !totals.isAllInCoolDown([name]) {
             sentences.append(
                 "\(Self.accounts(others)) for a volunteer (service \(name)), and none is checking them now. "
                     + remedy(for: service, accounts: others))
@@ -95,7 +98,7 @@ package struct WaitingReasons: Sendable {
             sentences.append(
                 "\(Self.accounts(trust.awaitingThird)) for a third volunteer, because two disagree (service \(name)).")
         }
-        if others < waiting { sentences.append(howToConfirm(in: service)) }
+        if others < waiting, let remedy = howToConfirm(in: service) { sentences.append(remedy) }
         return sentences
     }
 
@@ -163,21 +166,36 @@ package struct WaitingReasons: Sendable {
             + "and \(ownChecker). If it asks about \(question): \(start)"
     }
 
-    /// How the operator can get unconfirmed results confirmed or accepted.
-    func howToConfirm(in service: Service) -> String {
+    /// The client with the most results that are left waiting for a confirmation.
+    func mostUnconfirmed(in service: ServiceName) -> UnconfirmedShare? {
+        totals.unconfirmed.first { $0.service == service }
+    }
+
+    /// The same, if no other client has any.
+    private func loneVolunteer(in service: ServiceName) -> UnconfirmedShare? {
+        totals.unconfirmed.count { $0.service == service } == 1 ? mostUnconfirmed(in: service) : nil
+    }
+
+    /// How the operator can get unconfirmed results confirmed or accepted; `nil` while a vouched client is about to do that.
+    func howToConfirm(in service: Service) -> String? {
         guard service.settings.trust == .sampled else { return "Hand out the link of \"dmcheck invite create\"." }
-        if let proxyWarning, service.settings.distinctNetworks {
-            return "Volunteers in one network do not confirm each other, and \(proxyWarning)."
-        }
-        let set: String = "dmcheck service set \(service.name)"
-        let networks: String =
-            " Volunteers in one network do not confirm each other, unless you run \"\(set) distinctNetworks=false\"."
+        let share: UnconfirmedShare? = mostUnconfirmed(in: service.name)
+        let isForNode: Bool = service.platform == .bluesky && !service.settings.ownChecker
+        if isForNode, share == nil { return nil }
+
+        var sentences: [String] = isForNode ? blueskyWarning.map { ["The node \($0)."] } ?? [] : []
+        sentences.append(
+            share.map {
+                "\($0.users) of them \($0.users == 1 ? "is" : "are") from the client \($0.client). If you trust that volunteer, "
+                    + "run \"dmcheck client vouch \($0.client)\": its results then count, without another look-up."
+            } ?? "If you trust a volunteer, run \"dmcheck client vouch ID\".")
         let options = service.settings.ownChecker ? " --service \(service.name) --checker exec:COMMAND" : ""
-        return
-            "To confirm them, run \"dmcheck work\(options)\" as the operator, vouch for a volunteer (\"dmcheck client vouch ID\") "
-            + "or invite more. Within an hour of a vouched volunteer's work, only trusted ones confirm."
-            + (service.settings.distinctNetworks ? networks : "")
-            + " To accept the results as they are, run \"\(set) trust=off\"."
+        sentences.append("Otherwise run \"dmcheck work\(options)\" as the operator, or invite more volunteers.")
+        if service.settings.distinctNetworks {
+            let cause: String = proxyWarning.map { ", and \($0)" } ?? ""
+            sentences.append("Volunteers in one network do not confirm each other (distinctNetworks)\(cause).")
+        }
+        return sentences.joined(separator: " ")
     }
 }
 

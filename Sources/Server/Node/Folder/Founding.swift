@@ -246,6 +246,7 @@ enum Restoring {
             inviteDigest: { SHA256.hash(Array($0.utf8)) },
             foundingOperators: found.operators)
         identity.key = key
+        identity.foundsPlayground = configuration.foundsPlayground
         identity.secretDigest = configuration.clusterSecret?.digest ?? []
         identity.programVersion = ProgramVersion.text
         identity.digest = { SHA256.hash($0) }

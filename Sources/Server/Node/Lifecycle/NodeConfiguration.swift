@@ -25,6 +25,8 @@ package struct NodeConfiguration: Sendable {
     package var shards: Int
     /// Replicas of a shard.
     package var replicas: Int
+    /// Whether a cluster that it founds is open to anybody, and believes everybody (`--playground`).
+    package var foundsPlayground: Bool = false
     /// The memory that the node aims to stay within, in MiB.
     package var memory: Int = CommonLimits.usualMemoryBudget
     /// Whether to serve plain HTTP. Allowed only on loopback.
@@ -59,7 +61,7 @@ package struct NodeConfiguration: Sendable {
     package var bluesky = WebAddress.bluesky
     /// Where the console resolves Bluesky's short links (`DMCHECK_BLUESKY_LINK_URL`).
     package var shortLinks: WebAddress = .blueskyLinks
-    /// Whether a volunteer runs in the node's process (`--work`).
+    /// Whether the volunteer in the node's process takes all work on Bluesky (`--work`).
     package var hasOwnVolunteer: Bool = false
     /// Finds the addresses of the other nodes' names.
     package var addressBook: AddressBook = AddressBook()
@@ -150,6 +152,24 @@ extension NodeConfiguration {
     /// not looked up, because other machines may know other addresses for it.
     var isLocalOnly: Bool {
         boundPeer.isLoopback || advertisedPeer.isLoopback || ["0.0.0.0", "::"].contains(advertise)
+    }
+
+    /// The option through which other machines may reach the node; `nil` if there is none.
+    package var publicOption: String? {
+        if publicURL != nil { return "--public-url" }
+        let addresses: KeyValuePairs<String, HostPort> = [
+            "--http": http, "--peer": peer, "--advertise": advertisedPeer,
+        ]
+        return addresses.first { !$0.value.isLoopback }.map { "\($0.key) \($0.value.host)" }
+    }
+
+    /// A playground keeps its settings in its folder and its backups, also without the option.
+    func refuseToPublish(_ registry: Registry) throws(StartError) {
+        guard registry.isPlayground, registry.settings.enrollment == .open, let publicOption else { return }
+        throw StartError(
+            "this cluster is a playground, where anybody may register, so \(publicOption) is refused",
+            remedy: "found a new cluster in another folder, or first start this one on loopback and run "
+                + "dmcheck settings set enrollment=invite")
     }
 
     func outOfReach(from member: String) -> StartError {

@@ -155,7 +155,7 @@ struct NodeServices: ServiceLifecycle.Service {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await checkpointer.run() }
             group.addTask { await diskMeter.run() }
-            group.addTask { await environment.watchHTTPPort { host.post(.httpPortChecked($0)) } }
+            group.addTask { await environment.watchWarnings { host.post(.warningsChanged($0)) } }
             group.addTask { await environment.grantMeter.run(in: environment) }
             group.addTask { await network.calls.watch(clock) }
             group.addTask {

@@ -15,6 +15,8 @@ import ShardMessages
 import ShardStore
 import Values
 
+import enum API.Wording
+
 #if canImport(FoundationEssentials)
     import FoundationEssentials
 #else
@@ -27,6 +29,8 @@ package final class RunningNode: Sendable {
     package let http: HostPort
     /// The datasets, for the program that runs the node.
     package let datasets: DatasetAccess
+    /// For a volunteer in the same process.
+    package let volunteerAccess: VolunteerAccess
     private let ownerSocket: OwnerSocket
     private let host: CoordinatorHost
     private let group: ServiceGroup
@@ -36,10 +40,11 @@ package final class RunningNode: Sendable {
     package var socket: String { ownerSocket.path }
 
     private init(
-        http: HostPort, datasets: DatasetAccess, socket: OwnerSocket, host: CoordinatorHost, group: ServiceGroup,
-        serving: Task<Void, any Error>
+        http: HostPort, datasets: DatasetAccess, volunteerAccess: VolunteerAccess, socket: OwnerSocket,
+        host: CoordinatorHost, group: ServiceGroup, serving: Task<Void, any Error>
     ) {
         self.http = http
+        self.volunteerAccess = volunteerAccess
         var patient = datasets
         patient.isAlwaysPatient = true
         self.datasets = patient
@@ -78,6 +83,7 @@ package final class RunningNode: Sendable {
         let found = try await StopSignal.exitingAtOnce(if: handlesSignals && wanted.clusterSecret != nil) {
             try await Founding.open(configuration, in: folder, logger: logger)
         }
+        if let stored = found.registry { try configuration.refuseToPublish(Registry(stored, in: folder)) }
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
             cluster: found.identity.cluster, node: found.identity.node, hosts: configuration.certifiedHosts,
             mayFound: found.registry == nil, now: Date())
@@ -183,6 +189,7 @@ package final class RunningNode: Sendable {
         logger.notice(
             "serving",
             metadata: ["http": "\(identity.http)", "cluster": "\(identity.cluster)", "shards": "\(identity.shards)"])
+        if link.network.registry?.isPlayground == true { logger.notice("\(Wording.playground)") }
         if let warning = link.network.registry.flatMap(configuration.ignoredTokenWarning) {
             logger.warning("\(warning)")
         }
@@ -191,8 +198,9 @@ package final class RunningNode: Sendable {
         #endif
         return RunningNode(
             http: HostPort(host: configuration.http.host, port: port),
-            datasets: services.environment.datasets(for: .node), socket: socket, host: services.host,
-            group: group, serving: serving
+            datasets: services.environment.datasets(for: .node),
+            volunteerAccess: VolunteerAccess(node: found.node, environment: services.environment), socket: socket,
+            host: services.host, group: group, serving: serving
         )
     }
 

@@ -202,7 +202,8 @@ package actor CoordinatorHost: CallPerforming {
             case .peers(let peers):
                 network.carryOut(effect)
                 LogRepair.remember(Array(peers.values), in: folder)
-            case .registryChanged:
+            case .registryChanged(let registry):
+                if let before = network.registry { observer.registryChanged(from: before, to: registry) }
                 network.carryOut(effect)
                 memory.note(held: coordinator.heldShards)
             case .send, .datagram, .silent: network.carryOut(effect)

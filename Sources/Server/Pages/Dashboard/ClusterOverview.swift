@@ -21,8 +21,8 @@ struct ClusterOverview {
         try await visit.ifAvailable {
             async let counts = visit.ask(.counts())
             let totals: WorkTotals = try await visit.source.totals()
-            return
-                "\(HTML.storage(of: members, totals))\(try await WorkOverview(totals, ofDM: counts).details)"
+            let work: WorkOverview = try await WorkOverview(totals, ofDM: counts)
+            return "\(HTML.storage(of: members, totals))\(work.details(withReasons: visit.source.maySeeNames))"
         }
     }
 
@@ -33,7 +33,7 @@ struct ClusterOverview {
 
     /// What keeps volunteers away from a cluster that may well be healthy.
     var warnings: [HTML] {
-        let lines: [HTML] = report.httpPortWarnings.map { "<p><strong>Warning:</strong> \($0).</p>" }
+        let lines: [HTML] = report.warnings.map { "<p><strong>Warning:</strong> \($0).</p>" }
         return lines.isEmpty ? [] : ["<section id=\"warnings\" class=\"card\" role=\"alert\">\(lines)</section>"]
     }
 
@@ -41,7 +41,7 @@ struct ClusterOverview {
 
     private var labels: [HTML] {
         guard report.status == .healthy else { return [status] }
-        let warnings: Int = report.httpPortWarnings.count
+        let warnings: Int = report.warnings.count
         return [status, cluster.balanced ? .pill("balanced", "good") : .pill("not balanced", "busy")]
             + (warnings > 0 ? [.pill(Wording.count(warnings, "warning"), "bad")] : [])
     }

@@ -62,19 +62,22 @@ package enum Dashboard {
         let replace = QueryParameter("replace", .text(.length(1...32)), "the dataset whose file is corrected")
         func page(
             _ path: RoutePath, _ summary: String, query: [QueryParameter] = [], cursors: [String] = [],
-            content: @escaping @Sendable (Visit) async throws -> DashboardPage
+            namesNobody: Bool = false, content: @escaping @Sendable (Visit) async throws -> DashboardPage
         ) -> WebPage {
             // Each paged section has a parameter of its own.
             let cursors: [QueryParameter] = cursors.map {
                 QueryParameter($0, QueryParameter.cursor.form, "the cursor of this section")
             }
-            return WebPage(path: path, summary: summary, query: query + cursors) {
-                try await answer($0, setup, content)
+            return WebPage(path: path, summary: summary, query: query + cursors) { visit in
+                guard namesNobody || visit.source.maySeeNames else { throw HTTPProblem.unauthenticated }
+                return try await answer(visit, setup, content)
             }
         }
         return [
             page("/", "The dashboard", cursors: ["datasets"]) { try await overview($0, setup) },
-            page("/dashboard/cluster", "Nodes, shards and storage") { try await ClusterOverview.page($0) },
+            page("/dashboard/cluster", "Nodes, shards and storage", namesNobody: true) {
+                try await ClusterOverview.page($0)
+            },
             page(
                 "/dashboard/datasets", "The datasets, and a form for a new one", query: [replace],
                 cursors: ["datasets"]
@@ -128,6 +131,7 @@ package enum Dashboard {
             status = 404
             page.sections = [.note(problem.detail)]
         }
+        if visit.source.isPlayground { page.labels.append(.pill("playground", "busy")) }
         if visit.source.isOperator { page.otherNodes = setup.otherNodes() }
         guard visit.source.isSignedIn else { return page.answer(status, menu: await Menu(for: visit)) }
         if !page.hasChecking { page.labels.append(setup.checking) }

@@ -200,15 +200,7 @@ struct ProgressSections {
                 "Resume", call: "POST /v1/services/\(wait.service ?? "")/resume", about: question)
             return Self.advice(id, "\(who), because “\(question)” is paused.", resume)
         case .noService: return Self.advice(id, "\(who), but “\(question)” has been turned off permanently.")
-        case .unconfirmed where platform == .x:
-            return Self.advice(
-                id,
-                "\(who) for another volunteer to confirm an answer. The table shows it meanwhile. X answers only for the "
-                    + "account that checks: if people follow that account, or it is verified, others may still be refused."
-            )
-        case .unconfirmed:
-            return Self.advice(
-                id, "\(who) for a second volunteer, or for one that you vouch for, to confirm an answer.", inThisTab)
+        case .unconfirmed: return confirmationAdvice(id, who, for: wait, tab: platform == .x ? "" : inThisTab)
         case .behind: return Self.advice(id, "\(who), while other lists are being checked too.")
         case .noVouchedVolunteer where setup.hasOwnVolunteer:
             return Self.advice(
@@ -226,6 +218,29 @@ struct ProgressSections {
         case .source: return "<div class=\"advice\"><p>\(wait.text ?? "")</p></div>"
         case nil: return ""
         }
+    }
+
+    private func confirmationAdvice(_ id: String, _ who: String, for wait: DatasetWaits.Wait, tab: HTML) -> HTML {
+        var sentences: [String] = ["\(who) for a second volunteer to confirm an answer. The table shows it meanwhile."]
+        if let warning = wait.text { sentences.append("The node \(warning).") }
+        guard let client = wait.client else {
+            if wait.platform == Platform.x.rawValue {
+                sentences.append(
+                    "X answers only for the account that checks: if people follow that account, or it is verified, others "
+                        + "may still be refused.")
+            }
+            return Self.advice(id, sentences.joined(separator: " "), tab)
+        }
+
+        let name: String = volunteers?.items.first { $0.id == client }?.name ?? "volunteer \(client)"
+        sentences.append(
+            "Volunteers in one network do not confirm each other. If you trust “\(name)”, vouch for that volunteer, here or "
+                + "with dmcheck client vouch \(client). Its answers then count, without another look-up.")
+        let vouch: HTML = .button(
+            "Vouch", call: "POST /v1/clients/\(client)/vouch",
+            asking: "All answers of “\(name)” will count at once, and it may read who follows or blocks you.",
+            about: name)
+        return Self.advice(id, sentences.joined(separator: " "), "\(vouch)\(tab)")
     }
 
     private var privateWork: String {

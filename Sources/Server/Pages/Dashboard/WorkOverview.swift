@@ -22,8 +22,9 @@ struct WorkOverview {
         }
     }
 
-    var details: [HTML] {
-        [.section(heading, "\(progress)\(otherWork)\(figures)"), waiting, byService, discovery]
+    /// - Parameter withReasons: whether to say why work waits, which can name clients.
+    func details(withReasons: Bool) -> [HTML] {
+        [.section(heading, "\(progress)\(otherWork)\(figures)"), withReasons ? waiting : "", byService, discovery]
     }
 
     private var isAboutDM: Bool {

@@ -12,7 +12,9 @@ extension Endpoints {
             Route(custom: RegisterClient.self, at: .clientsHome, handler: register),
             Route(ShowClient.self, at: .callersHome) { operation, call in
                 let isOwn = if case .client = call.caller { true } else { false }
-                return Client(try await call.run(ClientCall(client: operation.id)), isOwn: isOwn)
+                var client = Client(try await call.run(ClientCall(client: operation.id)), isOwn: isOwn)
+                if operation.unconfirmed { client.awaitsConfirmation = try await awaitsConfirmation(operation.id) }
+                return client
             },
             Route(ListOfferedServices.self, at: .callersHome, handler: offeredServices),
             Route(UnregisterClient.self, at: .callersHome) { operation, call in
@@ -46,6 +48,12 @@ extension Endpoints {
                 try await administer(operation.id, call) { ResetCall(client: $0) }
             },
         ]
+    }
+
+    /// The number would tell a client whether it is trusted. Any replica may answer, so the leaders have no extra work.
+    private func awaitsConfirmation(_ client: ClientID) async throws -> Bool {
+        let statistics = try await environment.performer.run(QueryCall.statistics(), for: .node, stale: StaleRead())
+        return statistics.totals.unconfirmed.contains { $0.client == client }
     }
 
     /// The most reads for one page of a filtered listing. After them, the page is returned although it is not full.

@@ -13,6 +13,7 @@ extension Endpoints {
             Route(ShowCluster.self) { operation, call in
                 var cluster = Cluster(try await call.run(ClusterCall(digest: operation.digest)))
                 cluster.formerAuthorityEndsAt = environment.registry()?.secrets.formerAuthorityEnd(after: Date())
+                cluster.playground = environment.isPlayground ? true : nil
                 return environment.addressFindings().added(to: cluster)
             },
             Route(DrainNode.self) { operation, call in
@@ -131,9 +132,10 @@ extension Cluster.Member {
         blocked = member.isBlocked ? true : nil
         leftOut = member.isLeftOut ? true : nil
         downSince = member.downSince?.date
-        certificateExpiresAt = member.httpPort?.certificateExpiresAt?.date
-        certificateExpired = member.httpPort?.isCertificateExpired == true ? true : nil
-        proxyWithoutClients = member.httpPort?.proxyWithoutClients
+        certificateExpiresAt = member.warnings?.certificateExpiresAt?.date
+        certificateExpired = member.warnings?.isCertificateExpired == true ? true : nil
+        proxyWithoutClients = member.warnings?.proxyWithoutClients
+        blueskyUnreachable = member.warnings?.blueskyObstacle
         guard !member.findings.isEmpty else { return }
         damage = member.findings.map { finding in
             .with {

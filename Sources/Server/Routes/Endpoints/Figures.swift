@@ -42,7 +42,10 @@ extension Endpoints {
                 if let caller = call.caller == .nobody ? environment.ownCaller : call.caller {
                     await bringUpToDate(call.made(by: caller))
                 }
-                return .text(200, PrometheusRegistry.contentType, environment.metrics.exposition())
+                let role = await environment.performer.result(of: AuthenticationCall(as: .operator), for: call.caller)
+                let maySeeClients: Bool = environment.isPlayground || (try? role.get()) != nil
+                let text = environment.metrics.exposition(without: maySeeClients ? [] : StateGauges.namingClients)
+                return .text(200, PrometheusRegistry.contentType, text)
             },
         ]
     }

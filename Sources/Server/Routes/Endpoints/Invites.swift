@@ -37,7 +37,7 @@ extension Endpoints {
             $0.link = environment.address.link(
                 invite: invite, fingerprint: environment.authorityFingerprint(), members: members.map(\.http))
             ($0.localOnly, $0.browsersWarn) = (environment.address.isLocal, environment.address.makesBrowsersWarn)
-            $0.certificateExpired = environment.httpPortWarnings.isCertificateExpired ? true : nil
+            $0.certificateExpired = environment.warnings.isCertificateExpired ? true : nil
             $0.warnings = warnings.isEmpty ? nil : warnings
             $0.expiresAt = issued.expiresAt.text
         }

@@ -75,6 +75,7 @@ extension Endpoints {
         order.leaseSeconds = request.leaseSeconds
         order.maxUsers = request.maxUsers
         order.watchesOthers = request.watchOthers == true
+        order.onlyConfirms = request.onlyConfirm == true
         let grant: LeaseAnswer = try await order.waitSeconds > 0 ? longPoll(call, order) : call.run(order)
         let users = grant.leases.reduce(0) { $0 + $1.users.count }
         let servicesWithWork = await offered(grant.servicesWithWork, to: call)

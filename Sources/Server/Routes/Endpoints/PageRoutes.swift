@@ -88,6 +88,7 @@ private struct LocalAPI: PageSource {
     let isSignedIn: Bool
 
     var isOperator: Bool { call.caller != .nobody }
+    var isPlayground: Bool { endpoints.environment.isPlayground }
     var nodeCount: Int { endpoints.environment.registry()?.members.count ?? 1 }
 
     func get(_ text: String) async throws -> [UInt8] {

@@ -10,6 +10,9 @@ import enum API.ProgramVersion
 
 /// Gauges for the cluster's totals and counters for this node's storage, updated at each scrape.
 struct StateGauges: Sendable {
+    /// Their labels are the ids of clients, so a scrape without a token lacks them.
+    static let namingClients: Set<String> = ["dmcheck_client_reliability", "dmcheck_client_results_compared"]
+
     private let registry: PrometheusRegistry
     private let store: [(counter: MirroredCounter, total: any KeyPath<StoreFigures, Int64> & Sendable)]
 

@@ -91,10 +91,10 @@ package final class PrometheusRegistry: MetricsFactory {
     }
 
     /// Everything, in the text format 0.0.4, sorted by name and labels.
-    package func exposition() -> [UInt8] {
+    package func exposition(without hidden: Set<String> = []) -> [UInt8] {
         let (families, dropped) = state.withLock { ($0.families, $0.dropped) }
         var text = PrometheusText()
-        for (name, family) in families.sorted(by: { $0.key < $1.key }) {
+        for (name, family) in families.sorted(by: { $0.key < $1.key }) where !hidden.contains(name) {
             text.type(name, family.kind.rawValue)
             for (labels, series) in family.series.sorted(by: { $0.key < $1.key }) {
                 series.write(name: name, labels: labels, to: &text)

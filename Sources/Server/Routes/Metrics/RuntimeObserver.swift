@@ -67,6 +67,16 @@ package final class RuntimeObserver: Sendable {
 
     package func settingsChanged(_ settings: ClusterSettings) { state.withLock { $0.settings = settings } }
 
+    /// Says when an upgrade has changed the operator's settings.
+    package func registryChanged(from before: Registry, to after: Registry) {
+        guard before.version > 0, before.stateVersion < StateVersion.safeDefaults,
+            after.stateVersion >= StateVersion.safeDefaults
+        else { return }
+        logger.notice(
+            "the upgrade has set enrollment=invite, and trust=sampled for every service; registered clients and verdicts stay"
+        )
+    }
+
     package func burst(_ count: Int) { bursts.increment(by: count) }
 
     /// Records one log transaction, which is one fsync. `figures` are the totals since the log was opened.

@@ -82,7 +82,8 @@ extension Audience {
         case .client: "Needs a client's token."
         case .operator: "Needs an operator's token."
         case .clientOrOperator: "Needs the token of a client or an operator."
-        case .operatorUnlessLoopback: "Needs an operator's token, except on loopback."
+        case .operatorUnlessLoopback:
+            "Needs an operator's token. On loopback, the metrics, the Cluster page and a playground's pages need none."
         }
     }
 }

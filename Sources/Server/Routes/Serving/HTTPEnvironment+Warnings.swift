@@ -2,16 +2,27 @@ import API
 import Coordinator
 import Foundation
 import Logging
+import Synchronization
 import Values
 
-/// This node's warnings about its public certificate and its proxy.
+/// Why the volunteer in the node's process cannot reach Bluesky. The volunteer sets it, and the status shows it.
+package final class BlueskyObstacle: Sendable {
+    private let state: Mutex<String?> = Mutex(nil)
+
+    var cause: String? { state.withLock { $0 } }
+
+    package func set(_ cause: String?) { state.withLock { $0 = cause } }
+}
+
+/// This node's warnings about its public certificate, its proxy and its way to Bluesky.
 extension HTTPEnvironment {
     /// Automatic renewals begin about a month before the end, so by now several have failed.
     private static let certificateWarningSeconds: TimeInterval = 14 * 86_400
 
-    var httpPortWarnings: HTTPPortWarnings {
-        var warnings = HTTPPortWarnings()
+    var warnings: NodeWarnings {
+        var warnings = NodeWarnings()
         warnings.proxyWithoutClients = proxyWatch.proxyWithoutClients
+        warnings.blueskyObstacle = blueskyObstacle.cause
         let today: Date = now().date
         if let end = publicCertificateEnd(), end.timeIntervalSince(today) <= Self.certificateWarningSeconds {
             warnings.certificateExpiresAt = Timestamp(end)
@@ -21,7 +32,6 @@ extension HTTPEnvironment {
     }
 
     var certificateWarning: String? {
-        let warnings: HTTPPortWarnings = httpPortWarnings
         return warnings.certificateExpiresAt.map {
             Wording.publicCertificate(of: nodeInWords, expiresAt: $0.date, isExpired: warnings.isCertificateExpired)
         }
@@ -31,19 +41,21 @@ extension HTTPEnvironment {
         proxyWatch.proxyWithoutClients.map { Wording.proxyWithoutClients(at: $0, of: nodeInWords) }
     }
 
+    var blueskyWarning: String? { blueskyObstacle.cause.map { Wording.cannotReachBluesky(nodeInWords, because: $0) } }
+
     private var nodeInWords: String { name ?? "this node" }
 
     /// Logs each new warning, and passes every change to `report`, until the task is cancelled.
-    package func watchHTTPPort(report: (HTTPPortWarnings) -> Void) async {
-        var reported = HTTPPortWarnings()
+    package func watchWarnings(report: (NodeWarnings) -> Void) async {
+        var reported = NodeWarnings()
         var logged: [String] = []
         repeat {
-            let warnings: HTTPPortWarnings = httpPortWarnings
-            guard warnings != reported else { continue }
-            reported = warnings
-            report(warnings)
+            let present: NodeWarnings = warnings
+            guard present != reported else { continue }
+            reported = present
+            report(present)
 
-            let sentences: [String] = [certificateWarning, proxyWarning].compactMap(\.self)
+            let sentences: [String] = [certificateWarning, proxyWarning, blueskyWarning].compactMap(\.self)
             for sentence in sentences where !logged.contains(sentence) { logger.warning("\(sentence)") }
             logged = sentences
         } while (try? await Task.sleep(for: .seconds(1))) != nil

@@ -30,7 +30,7 @@ package struct HTTPEnvironment: Sendable {
     package var bluesky = WebAddress.bluesky
     /// Where the console resolves Bluesky's short links.
     package var shortLinks: WebAddress = .blueskyLinks
-    /// Whether a volunteer runs in this process.
+    /// Whether a volunteer in this process takes all work on Bluesky.
     package var hasOwnVolunteer: Bool = false
     /// The absolute path of the data folder, if it has an operator's token, with which commands can reach the node.
     package var operatorsFolder: String?
@@ -60,6 +60,7 @@ package struct HTTPEnvironment: Sendable {
     /// The long polls on this node, including forwarded ones.
     let longPolls = LongPolls()
     let proxyWatch: ProxyWatch = ProxyWatch()
+    package let blueskyObstacle: BlueskyObstacle = BlueskyObstacle()
     package let grantMeter: GrantMeter = GrantMeter()
     package let address: PublicAddress = PublicAddress()
     /// Where snapshots for backups are taken; `nil` where nothing is stored.
@@ -85,11 +86,14 @@ package struct HTTPEnvironment: Sendable {
         self.logger = logger
     }
 
+    var isPlayground: Bool { registry()?.isPlayground == true }
+
     package func datasets(for caller: Caller, stale: StaleRead? = nil) -> DatasetAccess {
         var node = DatasetAccess.Environment(
             performer: performer, now: now, registry: registry, scratchFolder: scratchFolder,
             hasOwnVolunteer: hasOwnVolunteer)
         node.proxyWarning = proxyWarning
+        node.blueskyWarning = blueskyWarning
         return DatasetAccess(node, caller: caller, stale: stale)
     }
 }

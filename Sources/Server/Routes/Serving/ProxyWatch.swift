@@ -14,8 +14,8 @@ final class ProxyWatch: Sendable {
 
     /// For so long after a request with a client's address, the proxy is known to work.
     private static let proofMilliseconds: Int64 = 3_600_000
-    /// The name of the volunteer of `start --work`, which always connects directly.
-    private static let ownVolunteer: String = "organiser"
+    /// The volunteers in a node's process always connect directly.
+    private static let ownVolunteers: Set<String> = [Wording.ownVolunteer, Wording.confirmingNode]
 
     private let state: Mutex<State> = Mutex(State())
 
@@ -27,7 +27,7 @@ final class ProxyWatch: Sendable {
             return state.withLock { $0 = State(lastNamedAt: now) }
         }
         guard isRegistration, answer.status < 300, let client = try? JSONCoding.decode(Client.self, from: answer.bytes),
-            client.screenName != Self.ownVolunteer
+            !Self.ownVolunteers.contains(client.screenName)
         else { return }
         state.withLock { state in
             let isProven: Bool = state.lastNamedAt.map { now - $0 < Self.proofMilliseconds } ?? false

@@ -22,20 +22,27 @@ struct TestNode: Sendable {
     /// Runs `body` against a fresh node and then cleans up.
     ///
     /// - Parameter hasOwnVolunteer: whether the node believes that it was started with `--work`. No volunteer runs.
-    static func run(shards: Int = 4, hasOwnVolunteer: Bool = false, _ body: (TestNode) async throws -> Void)
-        async throws
-    {
+    static func run(
+        shards: Int = 4, hasOwnVolunteer: Bool = false, isPlayground: Bool = true,
+        _ body: (TestNode) async throws -> Void
+    ) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        try await run(in: folder, clock: ManualClock(), shards: shards, hasOwnVolunteer: hasOwnVolunteer, body)
+        try await run(
+            in: folder, clock: ManualClock(), shards: shards, hasOwnVolunteer: hasOwnVolunteer,
+            isPlayground: isPlayground, body)
     }
 
     /// Runs `body` against the node of `folder`, which may have served before.
     static func run(
-        in folder: String, clock: ManualClock, shards: Int = 4, hasOwnVolunteer: Bool = false, seed: UInt64? = nil,
+        in folder: String, clock: ManualClock, shards: Int = 4, hasOwnVolunteer: Bool = false,
+        isPlayground: Bool = true, seed: UInt64? = nil,
         _ body: (TestNode) async throws -> Void
     ) async throws {
-        try await serve(in: folder, clock: clock, shards: shards, hasOwnVolunteer: hasOwnVolunteer, seed: seed) {
+        try await serve(
+            in: folder, clock: clock, shards: shards, hasOwnVolunteer: hasOwnVolunteer, isPlayground: isPlayground,
+            seed: seed
+        ) {
             // While the clock stands still, waiting would not end a refusal.
             try await body(TestNode(clock: clock, api: $1.withoutRetries, folder: folder, running: $0))
         }
@@ -45,7 +52,8 @@ struct TestNode: Sendable {
     ///
     /// - Parameter seed: decides the placement key and the choice of buckets.
     static func serve(
-        in folder: String, clock: any NodeClock, shards: Int, hasOwnVolunteer: Bool = false, seed: UInt64?,
+        in folder: String, clock: any NodeClock, shards: Int, hasOwnVolunteer: Bool = false, isPlayground: Bool = true,
+        seed: UInt64?,
         _ body: (RunningNode, API) async throws -> Void
     ) async throws {
         var configuration = NodeConfiguration(name: "n1", peer: HostPort(host: "127.0.0.1", port: 0))
@@ -54,6 +62,7 @@ struct TestNode: Sendable {
         configuration.peer = HostPort(host: "127.0.0.1", port: 0)
         configuration.shards = shards
         configuration.hasOwnVolunteer = hasOwnVolunteer
+        configuration.foundsPlayground = isPlayground
         configuration.seededRandom = seed.map(SplitMix64.init)
         var logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         logger.logLevel = .error

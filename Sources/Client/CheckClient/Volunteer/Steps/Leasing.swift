@@ -50,6 +50,7 @@ extension Volunteer {
 
         let (count, users) = demand
         var request = LeaseRequest(service: services.next, count: count, waitSeconds: waitSeconds)
+        if configuration.onlyConfirms { request.onlyConfirm = true }
         if requests.maySendNewFields(now: agenda.now) {
             request.leaseSeconds = configuration.leaseSeconds
             request.maxUsers = users

@@ -387,6 +387,7 @@ struct LeaseExchange: Operation {
             isProven: isProven, network: order.source.network,
             isByID: homeAnswer?.isByID ?? false)
         if node.registry.stateVersion >= StateVersion.shortLeases { grant.seconds = order.leaseSeconds }
+        grant.onlyConfirms = order.onlyConfirms
         return grant
     }
 

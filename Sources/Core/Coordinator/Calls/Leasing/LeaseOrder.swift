@@ -17,6 +17,8 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
     package var leaseSeconds: Int?, maxUsers: Int?
     /// Whether work in another service ends the wait, so that one long poll serves a client of several.
     package var watchesOthers: Bool = false
+    /// See ``GrantOrder/onlyConfirms``.
+    package var onlyConfirms: Bool = false
 
     package init(
         service: ServiceName, count: Int, waitSeconds: Int, key: Reservation.Key?, source: Source = .local
@@ -29,7 +31,11 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
     }
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<LeaseAnswer> {
-        .client(caller) { LeaseExchange(client: $0, home: cluster.home(of: $0), secret: $1, order: self) }
+        var plan: Plan<LeaseAnswer> = .client(caller) {
+            LeaseExchange(client: $0, home: cluster.home(of: $0), secret: $1, order: self)
+        }
+        if onlyConfirms { plan.needs = Needs(version: StateVersion.safeDefaults) }
+        return plan
     }
 
     func bucketSize(in node: NodeContext) -> Int { node.registry.service(service)?.settings.bucketSize ?? 1 }
@@ -42,10 +48,28 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
     /// Most clients cannot check a service that has its own checker. One that watches may wait for such a service, and the
     /// route tells it the name only if its capability has it.
     func otherServicesWithWork(in node: NodeContext) -> [ServiceName] {
-        let others = node.registry.services.filter {
-            $0.name != service && $0.state == .active && (!$0.settings.ownChecker || watchesOthers)
+        node.servicesWithWork { $0.name != service && (!$0.settings.ownChecker || watchesOthers) }.map(\.name)
+    }
+}
+
+/// Lists the active services for which a shard has announced work. It reads only this node's memory.
+package struct ServicesWithWorkCall: OperatorCall {
+    package typealias Answer = [Service]
+
+    package init() {}
+
+    var delivery: DeliveryOutcome { .notApplied }
+
+    func begin(in node: inout NodeContext) { finish(node.servicesWithWork { _ in true }, in: &node) }
+
+    func resume(at _: Void, with _: Reply, in _: inout NodeContext) {}
+}
+
+extension NodeContext {
+    fileprivate func servicesWithWork(where isWanted: (Service) -> Bool) -> [Service] {
+        registry.services.filter {
+            $0.state == .active && isWanted($0) && ShardSearch(for: $0.name).mayFindMore(by: leasing)
         }
-        return others.map(\.name).filter { ShardSearch(for: $0).mayFindMore(by: node.leasing) }
     }
 }
 

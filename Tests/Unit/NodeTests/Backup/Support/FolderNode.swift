@@ -25,6 +25,7 @@ struct FolderNode: Sendable {
         var configuration = NodeConfiguration(
             dataFolder: folder, name: "n1", http: loopback, peer: loopback, shards: shards, insecureHTTP: true)
         configuration.operatorToken = operatorToken
+        configuration.foundsPlayground = true
         let node = try await RunningNode.start(
             configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let outcome: Result<Value, any Error>

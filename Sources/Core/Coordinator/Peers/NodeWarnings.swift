@@ -1,14 +1,16 @@
 import Coding
 import Values
 
-/// What is wrong with the way in which browsers and volunteers reach a node. It is only reported, and decides nothing.
-package struct HTTPPortWarnings: Hashable, Sendable, NumberedRecord {
+/// What keeps browsers and volunteers from a node, or the node from Bluesky. It is only reported, and decides nothing.
+package struct NodeWarnings: Hashable, Sendable, NumberedRecord {
     /// The end of the node's public certificate, if that is near or past.
     package var certificateExpiresAt: Timestamp?
     /// By the node's own clock.
     package var isCertificateExpired: Bool = false
     /// The address of a trusted proxy that does not name its clients.
     package var proxyWithoutClients: String?
+    /// Why the node's own volunteer cannot reach Bluesky.
+    package var blueskyObstacle: String?
 
     package init() {}
 
@@ -17,6 +19,7 @@ package struct HTTPPortWarnings: Hashable, Sendable, NumberedRecord {
         warnings.certificateExpiresAt = try coder.field(1, \.certificateExpiresAt)
         warnings.isCertificateExpired = try coder.field(2, \.isCertificateExpired)
         warnings.proxyWithoutClients = try coder.field(3, \.proxyWithoutClients)
+        warnings.blueskyObstacle = try coder.field(4, \.blueskyObstacle)
         return warnings
     }
 }
