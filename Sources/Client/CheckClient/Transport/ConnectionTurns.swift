@@ -33,7 +33,7 @@ package final class ConnectionTurns: Sendable {
 
 extension ClusterClient {
     /// Makes a call that can wait some seconds for the connection of a long poll.
-    func sendBetweenPolls<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Answer {
+    package func sendBetweenPolls<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Answer {
         let turn = await turns.betweenPolls()
         defer { turn.finish() }
         return try await send(call)

@@ -17,7 +17,8 @@ struct Distrust: Sendable {
         let advice =
             switch cause {
             case .dates: "correct this machine's clock; if it is right, tell the cluster's operator"
-            case .unverified, .other: "give the cluster's certs/ca.pem with --ca"
+            case .unverified, .other:
+                "give the cluster's certs/ca.pem with --ca, or leave --ca out for an address with a public certificate"
             }
         return .untrusted("\(observation); \(advice)")
     }

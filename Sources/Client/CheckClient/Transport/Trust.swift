@@ -6,9 +6,10 @@ public enum Trust: Hashable, Sendable {
     /// Certificates for the node's host that the system's authorities have signed. `SSL_CERT_FILE` names another file
     /// of authorities, and `SSL_CERT_DIR` further folders.
     case system
-    /// Certificates signed by the authority in this PEM file (the cluster's `certs/ca.pem`), for the node's host. If a
-    /// node is addressed by name, it may have a public certificate, so the system's authorities are accepted too.
+    /// Only certificates signed by the authority in this PEM file, such as the cluster's `certs/ca.pem`, for the node's host.
     case authority(file: String)
+    /// The same. But a node that is addressed by name may have a public certificate instead, as with ``system``.
+    case authorityOrSystem(file: String)
     /// Only certificates signed by the cluster's authority in this PEM file, for any host. The client asks for the
     /// cluster's certificate even where a node has a public one. Use it when the addresses come from somebody else.
     case pinned(file: String)
@@ -26,7 +27,8 @@ public enum Trust: Hashable, Sendable {
             configuration.trustRoots =
                 system.file.map { .file($0) } ?? (system.folderFiles.isEmpty ? .default : .certificates([]))
             configuration.additionalTrustRoots = system.folderFiles.map { .file($0) }
-        case .authority(let file):
+        case .authority(let file): configuration.trustRoots = .certificates(try Self.certificates(in: file))
+        case .authorityOrSystem(let file):
             configuration.trustRoots = .certificates(try Self.certificates(in: file))
             if nodes.contains(where: { $0.hostName != nil }) {
                 configuration.additionalTrustRoots = ([system.file].compactMap(\.self) + system.folderFiles).map {

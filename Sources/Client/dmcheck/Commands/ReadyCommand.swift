@@ -20,7 +20,7 @@ struct ReadyCommand: AsyncParsableCommand {
             throw CommandFailure("there is no node data in \(local.folder); give its folder with --data, or --url")
         }
         let client: ClusterClient = try ClusterClient(
-            nodes: NodeAddress.given(location.urls), trust: location.authority.map { .authority(file: $0) } ?? .system,
+            nodes: NodeAddress.given(location.urls), trust: location.trust,
             patienceSeconds: 0, proxies: ProxySettings(environment: environment, exceptLoopback: true))
         let answer: Verbatim<Done> = try await ClusterClient.with(client) {
             try await $0.send(Call<Done>.readiness.verbatim)

@@ -57,7 +57,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "x, bluesky, exec:COMMAND, http:URL or builtin:demo (default: bluesky, but builtin:demo if --url is on loopback).",
+            "x, bluesky, exec:COMMAND, http:URL or builtin:demo (default: bluesky).",
             valueName: "checker"),
         completion: .list(Platform.allCases.map(\.rawValue) + ["builtin:demo", "exec:", "http:"]))
     var checker: CheckerChoice?
@@ -126,15 +126,7 @@ struct WorkCommand: AsyncParsableCommand {
         let environment = ProcessInfo.processInfo.environment
         try confirmCost()
         let access = try await volunteer.open(node)
-        // The demo checker is the default only for a node that is given by a loopback address, because scripts expect
-        // that. In all other cases, made-up verdicts must be requested explicitly.
-        let isTrial = access.origin == .address && access.nodes.allSatisfy(\.isLoopback)
-        let choice = checker ?? (isTrial ? .demo : .platform(.bluesky))
-        if checker == nil, isTrial {
-            Terminal.printError(
-                "dmcheck: no --checker is given: verdicts are made up (builtin:demo); for real ones, give --checker bluesky"
-            )
-        }
+        let choice: CheckerChoice = checker ?? .platform(.bluesky)
         if let checkerTokenFile { SecretFile.warnIfExposed(checkerTokenFile) }
         let checker = try choice.checker(environment: environment, tokenFile: checkerTokenFile)
         do {
@@ -207,7 +199,7 @@ struct WorkCommand: AsyncParsableCommand {
             }
         }
         let authority = access.authority
-        let outcome = try await ClusterClient.with(client) { [run] client in
+        let outcome = try await ClusterClient.with(client) { [run, id = access.profile.id] client in
             _ = try await authority?.check(client)
             let follower = Task { [stop = signals.stop] in
                 let end = await authority?.follow(client)
@@ -215,9 +207,12 @@ struct WorkCommand: AsyncParsableCommand {
                 return end
             }
             let watcher: Task<Void, Never> = Task { await journal.watchJob(at: client) }
+            let confirmations = ConfirmationWatch(of: id, at: client, journal: journal)
+            let reminder: Task<Void, Never> = Task { await confirmations.watch() }
             let outcome = await run.run(stops: signals.sequence)
-            watcher.cancel()
+            for task in [watcher, reminder] { task.cancel() }
             follower.cancel()
+            if journal.hasReachedLimit { await confirmations.tellIfResultsWait() }
             return await follower.value.map { .failed("\($0)") } ?? outcome
         }
         journal.end()

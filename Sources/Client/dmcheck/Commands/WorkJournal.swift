@@ -14,6 +14,7 @@ final class WorkJournal: Sendable {
     /// Whether the volunteer waits for work. The time left is then not shown, because the estimate assumes
     /// that work goes on at the earlier pace.
     private let isIdle = Mutex(false)
+    private let isAtLimit: Mutex<Bool> = Mutex(false)
     private let began: ContinuousClock.Instant = .now
     private let stop: @Sendable () -> Void
     /// The `errno` of a failed write to standard output.
@@ -28,8 +29,17 @@ final class WorkJournal: Sendable {
         self.stop = stop
     }
 
+    /// The results that the cluster has accepted; `nil` while the volunteer works.
+    var acceptedWhileIdle: Int? { isIdle.withLock { $0 } ? latest.withLock { $0?.accepted } : nil }
+
+    var hasReachedLimit: Bool { isAtLimit.withLock { $0 } }
+
+    /// For a notice that does not come from the volunteer.
+    func note(_ notice: VolunteerNotice) { note(notice, latest.withLock { $0 } ?? VolunteerTotals()) }
+
     func note(_ notice: VolunteerNotice, _ totals: VolunteerTotals) {
         latest.withLock { $0 = totals }
+        if case .limitReached = notice { isAtLimit.withLock { $0 = true } }
         if case .waiting(let wait, _) = notice, wait != .window, wait != .ownLimit { isIdle.withLock { $0 = true } }
         if case .reported = notice { isIdle.withLock { $0 = false } }
         if json {

@@ -54,7 +54,7 @@ struct ClusterOptions: ParsableArguments {
         if isOwn, (try? Credential(token: text)) == nil { throw CommandFailure(lostToken) }
         let client = try ClusterClient(
             nodes: try NodeAddress.given(location.urls), credential: try Credential(token: text),
-            trust: location.authority.map { .authority(file: $0) } ?? .system,
+            trust: location.trust,
             // An operator is often on the node's own machine, which no proxy reaches.
             proxies: ProxySettings(environment: environment, exceptLoopback: true), silent: .ofProcess)
         return try await ClusterClient.with(client) { client in
@@ -176,6 +176,8 @@ package struct ClusterLocation: Hashable, Sendable {
     package var urls: [String]
     package var authority: String?
     package var tokenFile: String?
+    /// An authority that is given is the only one. That of the folder may be for another cluster than a given address.
+    package let trust: Trust
 
     /// Resolves each value. `read` reads files of the data folder.
     package init(
@@ -192,7 +194,9 @@ package struct ClusterLocation: Hashable, Sendable {
         if self.urls.isEmpty {
             self.urls = read("\(folder)/node.json").flatMap(NodeFile.url).map { [$0] } ?? []
         }
-        self.authority = authority ?? given("DMCHECK_CA") ?? inFolder("certs/ca.pem")
+        let named: String? = authority ?? given("DMCHECK_CA")
+        self.authority = named ?? inFolder("certs/ca.pem")
+        trust = self.authority.map { named == nil ? .authorityOrSystem(file: $0) : .authority(file: $0) } ?? .system
         self.tokenFile = tokenFile ?? given("DMCHECK_TOKEN_FILE") ?? inFolder("operator.token")
     }
 

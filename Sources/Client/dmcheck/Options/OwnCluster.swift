@@ -7,7 +7,7 @@ import Foundation
 /// A volunteer may work for anybody's cluster, so an operator's token is sent only to the addresses that belong to it.
 package struct OwnCluster: Hashable, Sendable {
     package let urls: [String]
-    package let authority: String?
+    package let trust: Trust
     package let tokenFile: String
 
     /// - Parameters:
@@ -26,7 +26,7 @@ package struct OwnCluster: Hashable, Sendable {
             urls: takesOptions ? urls : [], authority: takesOptions ? authority : nil, tokenFile: tokenFile,
             environment: isNamed || isInEnvironment ? environment : [:], folder: folder, read: read)
         guard let file = location.tokenFile, !location.urls.isEmpty else { return nil }
-        (self.urls, self.authority, self.tokenFile) = (location.urls, location.authority, file)
+        (self.urls, trust, self.tokenFile) = (location.urls, location.trust, file)
     }
 
     /// Vouches for the client. Nothing happens if it works for another cluster.
@@ -52,7 +52,7 @@ package struct OwnCluster: Hashable, Sendable {
         }
         return try ClusterClient(
             nodes: NodeAddress.given(urls), credential: Credential(token: String(decoding: token, as: UTF8.self)),
-            trust: authority.map { .authority(file: $0) } ?? .system, patienceSeconds: 3,
+            trust: trust, patienceSeconds: 3,
             proxies: ProxySettings(environment: ProcessInfo.processInfo.environment, exceptLoopback: true),
             silent: .ofProcess)
     }

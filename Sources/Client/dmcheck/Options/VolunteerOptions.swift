@@ -31,20 +31,14 @@ struct VolunteerOptions: ParsableArguments {
         let invite: String?
         let nodes: [NodeAddress]
         let trust: Trust
-        let origin: Origin
-
-        /// Where the nodes' addresses come from.
-        enum Origin {
-            case link
-            /// `--url`, `DMCHECK_URL` or the profile.
-            case address
-            case dataFolder
-        }
+        /// Whether the nodes' addresses come from a data folder on this machine.
+        var isLocal: Bool = false
 
         var authority: AuthorityUpdate? {
             switch trust {
             case .system: nil
-            case .authority(let file), .pinned(let file): AuthorityUpdate(file: file)
+            case .authority(let file), .authorityOrSystem(let file), .pinned(let file):
+                AuthorityUpdate(file: file)
             }
         }
 
@@ -52,7 +46,7 @@ struct VolunteerOptions: ParsableArguments {
         func client(connections: Int) throws -> ClusterClient {
             // A node on this machine cannot be reached through a proxy, so loopback bypasses the proxy.
             let proxies = ProxySettings(
-                environment: ProcessInfo.processInfo.environment, exceptLoopback: origin == .dataFolder)
+                environment: ProcessInfo.processInfo.environment, exceptLoopback: isLocal)
             return try ClusterClient(
                 nodes: nodes, credential: profile.credential, trust: trust, patienceSeconds: 0,
                 connections: connections, proxies: proxies, silent: .ofProcess)
@@ -83,12 +77,12 @@ struct VolunteerOptions: ParsableArguments {
         if local.data == nil, node.urls ?? profile.url != nil {
             return Access(
                 profile: profile, profilePath: path, invite: invite, nodes: try node.nodes(for: profile),
-                trust: node.trust(for: profile), origin: .address)
+                trust: node.trust(for: profile))
         }
         guard !location.urls.isEmpty else { throw noNode }
         return Access(
             profile: profile, profilePath: path, invite: invite, nodes: try NodeAddress.given(location.urls),
-            trust: location.authority.map { .authority(file: $0) } ?? node.trust(for: profile), origin: .dataFolder)
+            trust: location.authority == nil ? node.trust(for: profile) : location.trust, isLocal: true)
     }
 
     /// The cluster as an operator's command would find it.
@@ -118,7 +112,7 @@ struct VolunteerOptions: ParsableArguments {
         }
         return Access(
             profile: try openProfile(path), profilePath: path, invite: link.invite,
-            nodes: Array(nodes.prefix(Limits.nodes)), trust: trust, origin: .link)
+            nodes: Array(nodes.prefix(Limits.nodes)), trust: trust)
     }
 
     private func openProfile(_ path: String) throws -> Profile {

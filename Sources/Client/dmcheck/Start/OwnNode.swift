@@ -23,14 +23,14 @@ struct OwnNode: Sendable {
         let location: ClusterLocation = location
         return try ClusterClient(
             nodes: NodeAddress.given(location.urls), credential: credential,
-            trust: location.authority.map { .authority(file: $0) } ?? .system, patienceSeconds: patienceSeconds,
+            trust: location.trust, patienceSeconds: patienceSeconds,
             connections: connections, proxies: ProxySettings(environment: [:], exceptLoopback: true))
     }
 
     func operatorsClient() throws -> ClusterClient {
         guard let token = location.tokenFile.flatMap({ FileManager.default.contents(atPath: $0) }) else {
             if let givenToken { return try client(Credential(token: givenToken)) }
-            throw CommandFailure("--work and --open need an operator's token in \(folder)/operator.token")
+            throw CommandFailure("--open needs an operator's token in \(folder)/operator.token")
         }
         return try client(Credential(token: String(decoding: token, as: UTF8.self)))
     }
