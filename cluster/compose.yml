@@ -4,6 +4,7 @@
 #   docker compose up -d
 #   docker compose exec node dmcheck open
 #
+# Volunteers need an invite from the console. The node confirms their first results, so it must be able to reach Bluesky.
 # Both use the machine's own network. Through published ports, Docker hides the addresses of some volunteers.
 name: dmcheck
 services:
