@@ -134,6 +134,8 @@ struct Bench: AsyncParsableCommand {
     }
 
     func run() async throws {
+        // The nodes inherit this. The baselines know neither invites nor spot checks.
+        setenv("DMCHECK_PLAYGROUND", "true", 1)
         let clock = ContinuousClock()
         let began = clock.now
         // One thread: the client must leave the node its share of the machine.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Foundation
 
 /// Injects faults into a real local cluster under load, and checks the invariants.
 @main
@@ -14,6 +15,9 @@ struct Chaos: AsyncParsableCommand {
     static func main() async {
         // Block the signals before a second thread starts, so that all threads inherit the mask.
         Interruption.block()
+        // The nodes inherit these. They start with the real defaults, and fail to reach Bluesky.
+        unsetenv("DMCHECK_PLAYGROUND")
+        for name in ["DMCHECK_BLUESKY_URL", "DMCHECK_X_URL"] { setenv(name, "http://127.0.0.1:9", 1) }
         await main(nil)
     }
 

@@ -25,8 +25,11 @@ enum Body {
         }
         var screenName: String
         var secret: String
+        var invite: String?
         var capability = Capability()
     }
+
+    struct Invite: Decodable { var invite: String }
 
     struct LeaseRequest: Encodable {
         var count: Int

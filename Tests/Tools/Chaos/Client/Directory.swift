@@ -7,11 +7,17 @@ struct Endpoint: Sendable, Hashable {
     let url: String
 }
 
-/// The addresses that clients use. Members that are down are included.
+/// The addresses that clients use, and their invite. Members that are down are included.
 final class Directory: Sendable {
     private let members = Mutex<[Endpoint]>([])
+    private let code: Mutex<String> = Mutex("")
 
     var all: [Endpoint] { members.withLock { $0 } }
+
+    var invite: String {
+        get { code.withLock { $0 } }
+        set { code.withLock { $0 = newValue } }
+    }
 
     func add(_ endpoint: Endpoint) { members.withLock { $0.append(endpoint) } }
     func remove(_ name: String) { members.withLock { $0.removeAll { $0.name == name } } }

@@ -49,6 +49,15 @@ struct Operator: Sendable {
     /// Like ``view()``, but tries again until a node answers or the time is up.
     func patientView() async -> ClusterView? { await ask(.GET, "/v1/cluster")?.decoded(ClusterView.self) }
 
+    /// An invite that suffices for every client of a run.
+    func invite() async throws -> String {
+        let reply: Reply? = await ask(.POST, "/v1/invites", body: ["uses": 10_000, "expiresInSeconds": 30 * 86_400])
+        guard let made = reply?.decoded(Body.Invite.self) else {
+            throw ChaosError.failed("POST /v1/invites", reply?.detail ?? "no answer")
+        }
+        return made.invite
+    }
+
     func counts() async -> Body.Counts? {
         await ask(.GET, "/v1/counts", within: 5)?.decoded(Body.Counts.self)
     }

@@ -55,10 +55,11 @@ final class CrawlLoad: Sendable {
         }
         switch call {
         case .register(let client):
-            let capability = Body.Registration.Capability()
-            return await send(
-                .PUT, "clients/\(client)", ["screenName": "Crawler", "secret": Self.secret, "capability": capability],
-                as: client)
+            let fields: [String: any Encodable] = [
+                "screenName": "Crawler", "secret": Self.secret, "invite": operate.directory.invite,
+                "capability": Body.Registration.Capability(),
+            ]
+            return await send(.PUT, "clients/\(client)", fields, as: client)
         case .lease(let client, let service, let key):
             return await send(.POST, "leases", ["service": service], as: client, key: key)
         case .report(let client, let lease, let user, let rows):
@@ -67,7 +68,8 @@ final class CrawlLoad: Sendable {
         case .giveBack(let client, let lease): return await send(.DELETE, "leases/\(lease)", as: client)
         case .create(let service):
             var fields: [String: any Encodable] =
-                service == .lists ? ["schema": "users", "discoverFor": CrawlService.allCases] : [:]
+                service == .lists ? ["schema": "users", "discoverFor": CrawlService.allCases] : ["ownChecker": false]
+            fields["trust"] = "off"
             for (name, value) in service.settings { fields[name] = value }
             return await send(.PUT, "services/\(service.rawValue)", fields)
         case .add(let name):

@@ -27,7 +27,7 @@ struct Flood {
 
     /// Returns whether the registration succeeded.
     mutating func register() async -> Bool {
-        let body = Body.Registration(screenName: "Flood\(Self.number)", secret: Self.secret)
+        let body = Body.Registration(screenName: "Flood\(Self.number)", secret: Self.secret, invite: directory.invite)
         for _ in 0..<Limits.attempts {
             let reply = await send(.PUT, "/v1/clients/\(Self.id)", body: body, to: directory.draw(&random))
             if reply.outcome == .done { return true }

@@ -68,10 +68,11 @@ final class OutreachLoad: Sendable {
         }
         switch call {
         case .register(let client):
-            let capability = Body.Registration.Capability(byID: true)
-            return await send(
-                .PUT, "clients/\(client)", ["screenName": "Helper", "secret": Self.secret, "capability": capability],
-                as: client)
+            let fields: [String: any Encodable] = [
+                "screenName": "Helper", "secret": Self.secret, "invite": operate.directory.invite,
+                "capability": Body.Registration.Capability(byID: true),
+            ]
+            return await send(.PUT, "clients/\(client)", fields, as: client)
         case .lease(let client, let key):
             return await send(.POST, "leases", ["service": OutreachCall.service, "count": 2], as: client, key: key)
         case .report(let client, let lease, let lookUps):
@@ -80,7 +81,8 @@ final class OutreachLoad: Sendable {
         case .privateReport(let client, let lease, let finding):
             return await send(.POST, "private-leases/\(lease)/results", finding.fields, as: client)
         case .configure:
-            let fields = Dictionary(uniqueKeysWithValues: OutreachCall.settings.map { ($0.name, $0.value) })
+            var fields: [String: any Encodable] = ["trust": "off"]
+            for (name, value) in OutreachCall.settings { fields[name] = value }
             return await send(.PUT, "services/\(OutreachCall.service)", fields)
         case .vouch(let client, let isGiven): return await send(isGiven ? .POST : .DELETE, "clients/\(client)/vouch")
         case .add(let upload):

@@ -31,11 +31,12 @@ final class RealVolunteer: Sendable {
         let files: String = "\(cluster.folder)/\(name)"
         // The volunteer keeps its copy up to date by itself.
         try Data(contentsOf: URL(filePath: "\(cluster.folder)/ca.pem")).write(to: URL(filePath: "\(files).pem"))
-        _ = await operate.ask(.PUT, "/v1/services/\(Self.service)", body: ["bucketSize": Limits.bucketSize])
+        let settings: Body.Object = Body.Object(["bucketSize": Limits.bucketSize, "trust": "off", "ownChecker": false])
+        _ = await operate.ask(.PUT, "/v1/services/\(Self.service)", body: settings)
         command =
             ["env", "no_proxy=*", cluster.program, "work", "--checker", "builtin:demo", "--speed", "100"]
             + ["--service", Self.service, "--profile", "\(files).json", "--ca", "\(files).pem"]
-            + cluster.directory.all.flatMap { ["--url", $0.url] }
+            + ["--invite=\(cluster.directory.invite)"] + cluster.directory.all.flatMap { ["--url", $0.url] }
         log = "\(files).log"
     }
 

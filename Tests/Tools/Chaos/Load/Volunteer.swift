@@ -31,7 +31,9 @@ struct Volunteer {
     var actor: String { "volunteer \(number)" }
     var secret: String { String(repeating: "s", count: 43) + "-\(number)" }
     var token: String { "\(id).\(secret)" }
-    var registration: Body.Registration { Body.Registration(screenName: "Volunteer\(number)", secret: secret) }
+    var registration: Body.Registration {
+        Body.Registration(screenName: "Volunteer\(number)", secret: secret, invite: directory.invite)
+    }
 
     mutating func run() async {
         await register()

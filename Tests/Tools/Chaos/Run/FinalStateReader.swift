@@ -30,10 +30,11 @@ struct FinalStateReader {
         }
         for line in export.body.split(separator: UInt8(ascii: "\n")) {
             let name = try JSONDecoder().decode(Exported.self, from: Data(line)).screenName
-            // The crawl, the outreach and the datasets check their own users.
-            if !Island.contains(name), !Town.contains(name), !DatasetLedger.File.names(name), !Ballast.contains(name) {
-                names.insert(name)
-            }
+            // The other loads check their own users.
+            let owners: [(String) -> Bool] = [
+                Island.contains, Town.contains, DatasetLedger.File.names, Ballast.contains, StrangerLoad.contains,
+            ]
+            if !owners.contains(where: { $0(name) }) { names.insert(name) }
         }
         return names
     }

@@ -93,6 +93,9 @@ extension Run {
         let crawl = CrawlLoad(operate: operate, seed: seed)
         let outreach = OutreachLoad(operate: operate, seed: seed)
         let load = Task { await work(operate, cluster, runRecord.recorder, board, crawl, outreach) }
+        let strangers: StrangerLoad = StrangerLoad(operate: operate, board: board, seed: seed)
+        try await strangers.prepare()
+        let campaign: Task<Void, Never> = Task { await strangers.run() }
         let datasets = Task {
             var load = DatasetLoad(operate: operate, board: board, seed: seed)
             return await load.run()
@@ -111,9 +114,11 @@ extension Run {
         runRecord.faults.end("interrupted, then undone")
         board.end()
         runLog.say("the faults are over; finishing the remaining work")
-        await drain(operate, injector) { crawl.isFinished && outreach.isFinished }
+        await drain(operate, injector) { crawl.isFinished && outreach.isFinished && strangers.isFinished }
         board.stop()
         await load.value
+        await campaign.value
+        runLog.say(await strangers.audit())
         datasets.cancel()
         let ledger = await DatasetLoad.finish(datasets.value, operate)
         for answer in board.wrongAnswers { await cluster.incident(answer) }
@@ -162,6 +167,8 @@ extension Run {
         var maxLeaseSeconds = Limits.maxLeaseSeconds
         var coolDownSeconds = Limits.coolDownSeconds
         var epochSeconds = Limits.epochSeconds
+        /// The checker expects every acknowledged result to become a verdict. ``StrangerLoad`` has spot checks.
+        var trust: String = "off"
     }
 
     private struct ClusterSettings: Encodable {
