@@ -47,7 +47,8 @@ package struct ClusterScripts {
             Self.stop(nodes)
             note("the folder \(path) is kept for inspection; \(wipeHint)")
         }
-        try launch(founder, ["--playground"])
+        // A variable, because `DMCHECK_BIN` may name a release that lacks the option.
+        try launch(founder, through: ["env", "DMCHECK_PLAYGROUND=true"])
         try waitUntilReady(founder)
         try cluster.copyAuthority(of: founder)
         // The scripts need their own operator, because the founder's is revoked when that node is removed.
@@ -192,10 +193,10 @@ package struct ClusterScripts {
         nodes.flatMap { [$0.port, $0.port + 1] }.first(where: Ports.inUse.contains)
     }
 
-    private func launch(_ node: NodeProcess, _ options: [String] = []) throws {
+    private func launch(_ node: NodeProcess, _ options: [String] = [], through wrapper: [String] = []) throws {
         // The folder belongs to a node from now on, whatever happens to the process.
         for folder in [node.folder, node.data] { mkdir(folder, 0o700) }
-        try node.launch(options, detached: true)
+        try node.launch(options, command: wrapper + [NodeProcess.program], detached: true)
     }
 
     private func launch(newcomers: [NodeProcess]) throws {

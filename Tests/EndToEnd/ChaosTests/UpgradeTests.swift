@@ -9,7 +9,9 @@ import Values
 private let oldProgram = ProcessInfo.processInfo.environment["DMCHECK_PREVIOUS_BIN"]
 private let folder = ProcessInfo.processInfo.environment["DMCHECK_UPGRADE_DIR"]
 
-@Suite("A rolling upgrade", .enabled(if: oldProgram != nil, "Scripts/test-upgrade builds the previous version for it"))
+@Suite(
+    "A rolling upgrade", .serialized,
+    .enabled(if: oldProgram != nil, "Scripts/test-upgrade builds the previous version for it"))
 final class UpgradeTests {
     private typealias Member = MixedCluster.Member
 
@@ -48,6 +50,7 @@ final class UpgradeTests {
             }
             try await crawl?.advance(at: 5)
             try await cluster.replace(5, with: .new)
+            if oldStateVersion < StateVersion.safeDefaults { try await cluster.undoSafeDefaults() }
             try await checkUpgraded(cluster, heldLease: heldLease)
             try await crawl?.finish(at: 5)
             try await stopped?.finish(at: 5)
@@ -58,6 +61,16 @@ final class UpgradeTests {
             print(
                 "the upgrade from state version \(oldStateVersion) works: \(cluster.imported) users were checked "
                     + "meanwhile, and all digests are equal")
+        }
+    }
+
+    @Test("a job on Bluesky ends by itself, although the upgrade turns spot checks on")
+    func I28_jobDuringUpgrade() async throws {
+        let job = try await MixedJob()
+        try await MixedCluster.run(
+            in: "\(#require(folder))/job", oldProgram: #require(oldProgram), bluesky: job.bluesky
+        ) {
+            try await job.run(in: $0)
         }
     }
 

@@ -171,8 +171,9 @@ struct ManualCommandTests {
             // The test `ending` runs the remaining blocks.
             reader.skipShellBlocks()
             try reader.turn(to: "Trust.md")
-            try await reader.next("trust=sampled")
-            let client = try #require(try await reader.json("client list")["items"].array.first?["id"].string)
+            try await reader.next("--known dm")
+            let clients = try await reader.json("client list")["items"].array
+            let client = try #require(clients.first { $0["screenName"] != "dmcheck_node" }?["id"].string)
             #expect(try await reader.next("users origin").contains(client))
             try await reader.run("export ID=\(client)")
             try await reader.next("client revert")
@@ -297,7 +298,9 @@ struct ManualCommandTests {
     func exampleClient() async throws {
         try await ManualReader.follow("FirstClient.md") { reader in
             reader.skipShellBlocks()
-            try await reader.keepRunning("dmcheck start --shards 1") { try await reader.succeeds("dmcheck counts") }
+            try await reader.keepRunning("dmcheck start --playground --shards 1") {
+                try await reader.succeeds("dmcheck counts")
+            }
             try await reader.run(
                 """
                 dmcheck dataset add cluster/sample-list.csv --name people

@@ -9,9 +9,9 @@ struct SampleWorld {
         var setting: String
         let follows: [String]
 
-        init(_ handle: String, _ setting: String, follows: [String] = []) {
+        init(_ handle: String, _ setting: String, follows: [String] = [], did: String? = nil) {
             (self.handle, self.setting, self.follows) = (handle, setting, follows)
-            did = "did:plc:" + handle.filter(\.isLetter)
+            self.did = did ?? "did:plc:" + handle.filter(\.isLetter)
         }
     }
 

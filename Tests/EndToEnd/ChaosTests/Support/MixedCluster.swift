@@ -12,13 +12,16 @@ final class MixedCluster {
 
     private let folder: ClusterFolder
     private let oldProgram: String
+    /// Where the nodes look accounts up.
+    private let bluesky: String
     private let http: HTTPClient
     private var versions: [Int: Version] = [1: .old, 2: .old, 3: .old]
     private(set) var volunteers: [ChildProcess] = []
     /// The number of users that the volunteers were given.
     private(set) var imported = 0
 
-    private init(_ folder: ClusterFolder, oldProgram: String) throws {
+    private init(_ folder: ClusterFolder, oldProgram: String, bluesky: String) throws {
+        self.bluesky = bluesky
         var settings = try HTTPClient.Configuration(authority: folder.authority)
         settings.redirectConfiguration = .disallow
         settings.timeout.connect = .seconds(70)
@@ -26,12 +29,15 @@ final class MixedCluster {
     }
 
     /// Runs `body` with three old nodes, and stops all processes afterwards. The folder stays.
-    static func run(in path: String, oldProgram: String, _ body: (MixedCluster) async throws -> Void) async throws {
+    static func run(
+        in path: String, oldProgram: String, bluesky: String = "http://127.0.0.1:9",
+        _ body: (MixedCluster) async throws -> Void
+    ) async throws {
         let base = try Ports.freeBase(for: 5)
         let folder = ClusterFolder(path: path, basePort: base)
         defer { ClusterScripts.stop(folder.nodes) }
-        try await manage("cluster-up --count 3 --base-port \(base)", in: folder, with: oldProgram)
-        let cluster = try MixedCluster(folder, oldProgram: oldProgram)
+        try await manage("cluster-up --count 3 --base-port \(base)", in: folder, with: oldProgram, bluesky: bluesky)
+        let cluster = try MixedCluster(folder, oldProgram: oldProgram, bluesky: bluesky)
         try await body(cluster)
     }
 
@@ -40,8 +46,13 @@ final class MixedCluster {
         http.shutdown { _ in }
     }
 
-    private static func manage(_ action: String, in folder: ClusterFolder, with program: String) async throws {
-        let command = ["env", "DMCHECK_BIN=\(program)", NodeProcess.program, "local", "--dir", folder.path]
+    private static func manage(_ action: String, in folder: ClusterFolder, with program: String, bluesky: String)
+        async throws
+    {
+        let command = [
+            "env", "DMCHECK_BIN=\(program)", "DMCHECK_BLUESKY_URL=\(bluesky)", NodeProcess.program, "local", "--dir",
+            folder.path,
+        ]
         let child = try ChildProcess(command + action.components(separatedBy: " "), errors: .descriptor(STDERR_FILENO))
         try #require(await onThread { child.wait() } == 0, "\(action) with \(program)")
     }
@@ -56,14 +67,15 @@ final class MixedCluster {
 
     var nodes: [Member] { versions.keys.sorted().map(node) }
 
-    func startVolunteer(_ version: Version) throws {
+    /// Starts a volunteer that has no operator's token, and so is not vouched for.
+    func startVolunteer(_ version: Version, checker: [String] = ["builtin:demo", "--speed", "500"]) throws {
         let options = [
             "--url", folder.node(1).base, "--url", folder.node(2).base, "--ca", folder.authority,
-            "--checker", "builtin:demo", "--speed", "500", "--profile",
-            "\(folder.path)/volunteer\(volunteers.count).json",
+            "--profile", "\(folder.path)/volunteer\(volunteers.count).json", "--checker",
         ]
         let log = ChildProcess.Stream.file("\(folder.path)/volunteers.log")
-        volunteers.append(try ChildProcess([program(version), "work"] + options, output: log))
+        let command = ["env", "DMCHECK_BLUESKY_URL=\(bluesky)", "DMCHECK_BLUESKY_RATE=1000", program(version), "work"]
+        volunteers.append(try ChildProcess(command + options + checker, output: log))
     }
 
     /// Starts a command with an operator's access to one node.
@@ -88,7 +100,7 @@ final class MixedCluster {
         tell("restarting n\(number) with the \(version) program")
         try await importUsers()
         for action in ["cluster-down", "start-node"] {
-            try await Self.manage("\(action) \(number)", in: folder, with: program(version))
+            try await Self.manage("\(action) \(number)", in: folder, with: program(version), bluesky: bluesky)
         }
         versions[number] = version
         try await node(1).eventually("/v1/cluster") {
@@ -102,7 +114,7 @@ final class MixedCluster {
         tell("adding n\(number) with the \(version) program")
         try await importUsers()
         let before = try await snapshotsSent(by: other)
-        try await Self.manage("add-node \(number)", in: folder, with: program(version))
+        try await Self.manage("add-node \(number)", in: folder, with: program(version), bluesky: bluesky)
         versions[number] = version
         let received = try await snapshotsSent(by: other) - before
         try #require(received > 0, "n\(number) got no snapshot from a node with the \(other) program")
