@@ -309,6 +309,15 @@ extension Scenario {
         return scenario
     }
 
+    /// The default invites and spot checks, under the same failures. The volunteers share an address. The first lies, the
+    /// second stands for a node that confirms, and the last has no invite.
+    package static var strangers: Scenario {
+        var scenario = Scenario.rough
+        scenario.design.isPlayground = false
+        (scenario.volunteers, scenario.users) = (5, 600)
+        return scenario
+    }
+
     /// Datasets, under the same failures.
     package static var datasets: Scenario {
         var scenario = Scenario.rough

@@ -88,7 +88,7 @@ final class ScenarioRun {
                 .init(name: .maxAttempts, value: 50), .init(name: .redundancy, value: scenario.redundancy),
             ])
         _ = try cluster.answer(to: RegistryCall(.putService(.dmcheck, change)).by(caller))
-        var settings = ClusterSettings()
+        var settings: ClusterSettings = cluster.nodes.first?.process?.coordinator.registry.settings ?? ClusterSettings()
         settings.malfunction.enabled = false
         // All clients share one source address, and many leases are never reported.
         settings.unreportedUsersPerSource = 1_000_000
@@ -96,6 +96,7 @@ final class ScenarioRun {
         _ = try cluster.answer(to: RegistryCall(.putSettings(settings)).by(caller))
         for _ in 0..<scenario.pins { try cluster.pinRandomShard(by: caller) }
         if scenario.samplesTrust { try prepareTrust() }
+        if !scenario.design.isPlayground { try inviteCrew() }
         try accounts?.prepare()
     }
 
@@ -111,6 +112,17 @@ final class ScenarioRun {
         volunteers[0].lies = true
         for (number, volunteer) in volunteers.enumerated() {
             volunteer.source = Source("10.0.\(min(number, volunteers.count - 2)).\(number + 1)") ?? .local
+        }
+    }
+
+    private func inviteCrew() throws {
+        for (number, volunteer) in volunteers.dropLast().enumerated() {
+            let code: String = "invite \(number)"
+            (volunteer.invite, volunteer.lies, volunteer.onlyConfirms) = (code, number == 0, number == 1)
+            let command: RegistryCommand = .createInvite(
+                digest: cluster.nodes[0].identity.inviteDigest(code), uses: 1, expiresAt: Timestamp(milliseconds: .max),
+                vouches: volunteer.onlyConfirms)
+            _ = try cluster.answer(to: RegistryCall(command).by(caller))
         }
     }
 
@@ -194,7 +206,7 @@ final class ScenarioRun {
         try runBySeconds(within: .seconds(60)) { try cluster.homesAreCurrent(for: clients, auditor) }
         try userOperator.audit(cluster)
         try cluster.auditClients(clients, auditor, isSettled: true)
-        if scenario.samplesTrust { try auditTrust() } else { try auditResults() }
+        if scenario.samplesTrust || !scenario.design.isPlayground { try auditTrust() } else { try auditResults() }
         try auditHistories()
         try cluster.auditTaskReasons()
         if let datasets {
@@ -308,6 +320,9 @@ final class ScenarioRun {
             }
         }
         for volunteer in volunteers {
+            if !scenario.design.isPlayground, volunteer.invite == nil, try cluster.client(volunteer.id) != nil {
+                report("I28: client \(volunteer.id) is registered without an invite")
+            }
             let isQuarantined = try cluster.client(volunteer.id)?.state == .quarantined
             let results = Set(volunteer.acknowledged.map(\.name)).count
             // A few lies are not enough evidence.

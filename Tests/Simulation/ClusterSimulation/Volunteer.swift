@@ -61,6 +61,9 @@ final class Volunteer: SimulatedActor {
     var source = Source.local
     /// The length and size of the leases that it asks for; `nil`: the service's.
     var wish: (seconds: Int, users: Int)?
+    var invite: String?
+    /// When set, it asks only for results that wait for a confirmation, as a node's own volunteer does.
+    var onlyConfirms: Bool = false
 
     private var held: [HeldLease] = []
     /// Leases that it renews a few times and never reports on, like a slow client that then crashes.
@@ -179,7 +182,8 @@ final class Volunteer: SimulatedActor {
                     client: id,
                     registration: Registration(
                         screenName: "volunteer_\(id)", secret: secret,
-                        capability: Capability(usersPerWindow: 1_000_000), invited: false)
+                        capability: Capability(usersPerWindow: 1_000_000), invited: false),
+                    invite: invite
                 ).by(.nobody)
             case .unregister: UnregisterCall(client: id).by(caller)
             case .lease(let key): order(key).by(caller)
@@ -203,6 +207,7 @@ final class Volunteer: SimulatedActor {
             service: service, count: 1 + keys % 3, waitSeconds: keys.isMultiple(of: 5) ? 2 : 0, key: key, source: source
         )
         (order.leaseSeconds, order.maxUsers) = (wish?.seconds, wish?.users)
+        order.onlyConfirms = onlyConfirms
         return order
     }
 

@@ -303,7 +303,15 @@ struct ScenarioTests {
         }
     }
 
-    @Test("the same holds while a root of trust comes and goes")
+    @Test("with the default settings, only the invited take part, and a crew behind one address finishes")
+    func I28_strangers() throws {
+        try Seeds.each(2, from: 16_001) { seed in
+            let result = try run(.strangers, seed: seed, atLeast: Floor(grants: 30, reports: 100))
+            try Seeds.requireActivity(result.counters.quarantines == 1, "the liar was not quarantined")
+        }
+    }
+
+    @Test("a liar is also contained while a root of trust comes and goes")
     func vouching() throws {
         try Seeds.each(1, from: 11_001, failedOnce: [1_458_405_987, 200_043]) { seed in
             let result = try run(.vouching, seed: seed, atLeast: Floor(grants: 30, reports: 100))
