@@ -50,6 +50,8 @@ export class Client {
   #isAsking = false;
   // The node may have granted a lease whose answer was not awaited.
   #wasStoppedWhileAsking = false;
+  // Until then, it may hold leases of the previous page.
+  #hasBegunSearch = false;
   #isFinishing = false;
   #isSearchOverdue = false;
   /** @type {{ error: unknown } | undefined} */
@@ -123,7 +125,7 @@ export class Client {
   giveBack() {
     this.stop();
     // Unregistering also ends the leases whose ids are not known yet.
-    const mayHoldOthers = this.#wasStoppedWhileAsking || this.#leases.isSearching;
+    const mayHoldOthers = this.#wasStoppedWhileAsking || !this.#hasBegunSearch || this.#leases.isSearching;
     const paths = mayHoldOthers ? [`clients/${this.#identity.id}`] : this.#leases.ids.map(id => `leases/${id}`);
     for (const path of paths) this.#cluster.sendLast(`/v1/${path}`, { method: "DELETE", headers: this.headers });
   }
@@ -157,6 +159,7 @@ export class Client {
 
     // After a reload, the leases of the previous page come first.
     this.#leases.search();
+    this.#hasBegunSearch = true;
     await this.#updateServices();
     if (this.#leases.isSearching) await this.#wait(searchSeconds);
 
