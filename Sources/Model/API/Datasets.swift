@@ -327,6 +327,8 @@ public struct Dataset: Model {
     public var notes: Int?
     /// Sentences that say why work does not move, and what to do.
     public var waitingFor: [String] = []
+    /// The failed accounts that have a result which nobody has confirmed; `nil` if there are none.
+    public var leftUnconfirmed: Int?
     /// Longer lists are skipped.
     public var maxConnections: Int?
     /// Answers that were older when their question was asked are asked again; `nil` if none is too old.

@@ -40,7 +40,8 @@ extension Dataset {
         if !byVerdict.isEmpty { facts.append(("verdicts", Wording.tally(byVerdict))) }
         if let contacted, contacted > 0 { facts.append(("contacted", "\(contacted)")) }
         facts += questionLines.map { ($0.question, $0.text) } + termFacts
-        var advice: [String] = waitingFor + [skippedListsAdvice].compactMap(\.self)
+        var advice: [String] =
+            waitingFor + [leftUnconfirmed.map(Wording.leftUnconfirmed), skippedListsAdvice].compactMap(\.self)
         if failed > 0 {
             advice.append(
                 "The rows of failed accounts have the flag failed. \"dmcheck users show NAME\" tells why an account failed."

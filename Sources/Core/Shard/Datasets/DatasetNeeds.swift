@@ -178,6 +178,9 @@ struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesI
             {
                 if findings.state == .failed {
                     standing.noteFailure(of: question, inDetail: context.version.includes(.jobs))
+                    if context.version.includes(.safeDefaults), !findings.undecided.isEmpty {
+                        standing.noteLeftUnconfirmed()
+                    }
                 } else {
                     standing.noteWait(
                         for: question, isUndecided: !findings.undecided.isEmpty || findings.conditional != nil)

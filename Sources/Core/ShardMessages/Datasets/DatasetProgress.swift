@@ -14,6 +14,8 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
         static let waitsForTies: Int = 0x8000
         static let canWrite: Int = 0x1_0000
         static let cannotWrite: Int = 0x2_0000
+        /// From state version 16 on.
+        static let leftUnconfirmed: Int = 0x4_0000
 
         /// The bit for a platform. The first platform is stored as no bit.
         static func of(_ platform: Platform) -> Int {
@@ -69,6 +71,8 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     package var isDone: Bool { !isWaiting && !isFailed }
     /// Whether a result waits for another client to confirm it.
     package var needsSecondClient: Bool { proxy & Bit.undecided != 0 }
+    /// Whether a question has failed with a result that vouching could still make count.
+    package var isLeftUnconfirmed: Bool { proxy & Bit.leftUnconfirmed != 0 }
     package var isOtherAccount: Bool { proxy & Bit.otherAccount != 0 }
 
     /// Notes a question that has failed.
@@ -77,6 +81,8 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     package mutating func noteFailure(of question: Question, inDetail: Bool) {
         proxy |= Bit.failed | (inDetail ? Bit.failed(question) : 0)
     }
+
+    package mutating func noteLeftUnconfirmed() { proxy |= Bit.leftUnconfirmed }
 
     package mutating func noteWait(for question: Question, isUndecided: Bool) {
         proxy |= Bit.waits(for: question) | (isUndecided ? Bit.undecided : 0)

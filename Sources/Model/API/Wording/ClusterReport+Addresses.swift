@@ -39,7 +39,7 @@ extension Wording {
     }
 
     package static func cannotReachBluesky(_ node: String, because cause: String) -> String {
-        "\(node) cannot reach Bluesky (\(cause)), so it confirms no results, and nobody waits for it"
+        "\(node) cannot reach Bluesky (\(cause)), so it confirms no results"
     }
 }
 

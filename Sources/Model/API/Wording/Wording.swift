@@ -9,6 +9,11 @@ package enum Wording {
     package static let ownVolunteer: String = "organiser"
     package static let confirmingNode: String = "dmcheck_node"
 
+    package static func leftUnconfirmed(_ accounts: Int) -> String {
+        "\(count(accounts, "account")) failed because nobody confirmed the result. If you trust that volunteer, run "
+            + "\"dmcheck client vouch ID\": its results then count, without another look-up."
+    }
+
     package static func time(_ moment: Date) -> String { JSONCoding.text(moment) }
 
     /// For the log and the status, while clients that trust only the replaced authority are still served.

@@ -195,6 +195,8 @@ extension Dataset {
         done = progress.accounts(where: \.isDone)
         failed = progress.accounts(where: \.isFailed)
         waiting = progress.accounts(where: \.isWaiting)
+        let unconfirmed: Int = progress.accounts { $0.isFailed && $0.isLeftUnconfirmed }
+        leftUnconfirmed = unconfirmed > 0 ? unconfirmed : nil
         byVerdict = progress.byVerdict.byName
     }
 }

@@ -192,8 +192,8 @@ package struct WaitingReasons: Sendable {
         let options = service.settings.ownChecker ? " --service \(service.name) --checker exec:COMMAND" : ""
         sentences.append("Otherwise run \"dmcheck work\(options)\" as the operator, or invite more volunteers.")
         if service.settings.distinctNetworks {
-            let cause: String = proxyWarning.map { ", and \($0)" } ?? ""
-            sentences.append("Volunteers in one network do not confirm each other (distinctNetworks)\(cause).")
+            let cause: String = proxyWarning.map { ", and \($0)" } ?? " (distinctNetworks)"
+            sentences.append("Volunteers in one network do not confirm each other\(cause).")
         }
         return sentences.joined(separator: " ")
     }

@@ -195,8 +195,10 @@ struct ClientPages {
             let agreement: Agreement =
                 client.reliability.map { Agreement(compared: $0.compared, agreed: $0.agreed) } ?? Agreement()
             // Anybody can choose any name, so the number tells namesakes apart.
+            let isNode: Bool = client.vouched == true && client.screenName == Wording.confirmingNode
+            let subtitle: String = isNode ? "a node that confirms" : client.id
             let cells: [HTML] = [
-                "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a><br><small>\(client.id)</small>",
+                "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a><br><small>\(subtitle)</small>",
                 "<div class=\"states\">\(states(of: client))\(client.vouched == true ? HTML.pill("vouched for", "good") : "")</div>",
                 "\(client.faultCount)", Self.buckets(of: client), "\(Self.resultCount(client))",
                 "<b>\(Self.score(agreement))</b>\(agreement.compared == 0 ? "" : "<br><small>\(Self.ratio(agreement))</small>" as HTML)",

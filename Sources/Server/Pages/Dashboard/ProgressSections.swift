@@ -86,7 +86,8 @@ struct ProgressSections {
         let isHeldBack = waits.waits.contains { obstacles.map(\.rawValue).contains($0.reason) }
         let recently: Date = now.adding(seconds: -Self.presenceSeconds).date
         let working: [Client] = volunteers.items.filter {
-            $0.state == "active" && ($0.statistics.bucketsHeld > 0 || !isHeldBack && $0.lastAccessAt > recently)
+            let isAsking: Bool = !isHeldBack && $0.lastAccessAt > recently && $0.screenName != Wording.confirmingNode
+            return $0.state == "active" && ($0.statistics.bucketsHeld > 0 || isAsking)
         }
         let names: [String] = Set(working.map(\.name)).sorted()
         guard !names.isEmpty else { return "" }
@@ -150,7 +151,13 @@ struct ProgressSections {
             ? ""
             : Self.advice(
                 "failures", "\(PlainWords.count(dataset.failed, "account", "accounts")) could not be checked.", retry)
-        return "<div id=\"waiting\">\(waits.waits.map(advice))\(skippedLists)\(failed)</div>"
+        let unconfirmed: HTML =
+            dataset.leftUnconfirmed.map {
+                Self.advice(
+                    "left-unconfirmed", Wording.leftUnconfirmed($0),
+                    "<a href=\"/dashboard/clients\">Vouch for a volunteer</a>")
+            } ?? ""
+        return "<div id=\"waiting\">\(waits.waits.map(advice))\(skippedLists)\(unconfirmed)\(failed)</div>"
     }
 
     private static func advice(_ id: String, _ text: String, _ remedy: HTML = "") -> HTML {
@@ -221,24 +228,30 @@ struct ProgressSections {
     }
 
     private func confirmationAdvice(_ id: String, _ who: String, for wait: DatasetWaits.Wait, tab: HTML) -> HTML {
+        let hasNode: Bool =
+            volunteers?.items.contains { $0.screenName == Wording.confirmingNode && $0.state == "active" } == true
+        if wait.platform == Platform.bluesky.rawValue, hasNode, wait.client == nil, wait.text == nil {
+            return Self.advice(
+                id, "\(who) for the node, which repeats a new volunteer's first look-ups. You need not do anything.")
+        }
+
         var sentences: [String] = ["\(who) for a second volunteer to confirm an answer. The table shows it meanwhile."]
         if let warning = wait.text { sentences.append("The node \(warning).") }
-        guard let client = wait.client else {
-            if wait.platform == Platform.x.rawValue {
-                sentences.append(
-                    "X answers only for the account that checks: if people follow that account, or it is verified, others "
-                        + "may still be refused.")
-            }
-            return Self.advice(id, sentences.joined(separator: " "), tab)
+        if wait.platform == Platform.x.rawValue {
+            sentences.append(
+                "X answers only for the account that checks: if people follow that account, or it is verified, others "
+                    + "may still be refused.")
         }
+        guard let client = wait.client else { return Self.advice(id, sentences.joined(separator: " "), tab) }
 
         let name: String = volunteers?.items.first { $0.id == client }?.name ?? "volunteer \(client)"
         sentences.append(
-            "Volunteers in one network do not confirm each other. If you trust “\(name)”, vouch for that volunteer, here or "
-                + "with dmcheck client vouch \(client). Its answers then count, without another look-up.")
+            "If you trust “\(name)”, press Vouch (or run dmcheck client vouch \(client)). The answers then count, without "
+                + "another look-up.")
         let vouch: HTML = .button(
             "Vouch", call: "POST /v1/clients/\(client)/vouch",
-            asking: "All answers of “\(name)” will count at once, and it may read who follows or blocks you.",
+            asking:
+                "All answers of “\(name)” will count at once, and that volunteer may read who follows or blocks you.",
             about: name)
         return Self.advice(id, sentences.joined(separator: " "), "\(vouch)\(tab)")
     }
