@@ -72,4 +72,9 @@ package enum StateVersion {
     /// From this version on, a cluster asks for invites and makes spot checks, unless it is a playground. Added leases that
     /// only confirm, and the rules that make spot checks cheap enough for every cluster.
     package static let safeDefaults: UInt32 = 16
+    /// From this version on, an order or a doubt outlasts its task until a check has a result. A verdict that arises without
+    /// a report is held to the terms of each dataset.
+    package static let openRequests: UInt32 = 16
+    /// From this version on, a checker of one's own changes no dataset's table, and a dataset's list continues no crawl.
+    package static let separateJobs: UInt32 = 16
 }

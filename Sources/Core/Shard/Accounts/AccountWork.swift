@@ -19,6 +19,7 @@ final class AccountWork: UsesUsers, UsesChannels, UsesDatasets, UsesGraph, UsesI
     }
 
     private var found: FoundIdentities { FoundIdentities(stores: stores) }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
     private var answers: AnswerReader { AnswerReader(stores: stores) }
     private var graphWork: GraphWork { GraphWork(stores: stores) }
@@ -54,10 +55,12 @@ final class AccountWork: UsesUsers, UsesChannels, UsesDatasets, UsesGraph, UsesI
     private func act(on notes: Identities.Notes) throws {
         for (uid, observed) in notes.nameObservations {
             try live(uid).map { try found.take(observed, of: $0) }
+            if observed.isMissing { try mismatches.recheckIfMissed(uid) }
             if let name = observed.name?.other { try eraseIfBlocked(uid, foundAs: name) }
         }
         for uid in notes.redecided.sorted() {
             try live(uid).map(found.decideAgain)
+            try mismatches.recheckIfMissed(uid)
             datasets.noteDoubt(about: uid)
         }
         for uid in notes.identified.sorted() { try live(uid).map(announce) }

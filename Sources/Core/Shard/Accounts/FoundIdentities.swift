@@ -18,6 +18,7 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
         guard try !user.past.doubtedLeases.contains(observed.lease) || confirmsWithdrawnID(observed, of: user) else {
             return try recheckDoubted(user)
         }
+        guard try nameObservations.tellsAboutAccount(observed) else { return }
         var user: UserRow = user
         if user.account == nil, let id = observed.account {
             try setAccount(id, of: &user, isFound: true)

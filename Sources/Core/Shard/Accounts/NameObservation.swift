@@ -30,8 +30,14 @@ extension UserRow {
 }
 
 /// Derives a user's id and name from its observations, so that a revert takes them back like a verdict.
-struct NameObservationReader: UsesTasks, UsesQueues, UsesObservations, UsesIdentities {
+struct NameObservationReader: UsesTasks, UsesQueues, UsesLeases, UsesObservations, UsesIdentities {
     let stores: Stores
+
+    /// A checker of one's own tells something about the account only if it has found an id or a name.
+    func tellsAboutAccount(_ observed: NameObservation) throws -> Bool {
+        if observed.account != nil || observed.name != nil || context.otherServices.isEmpty { return true }
+        return try context.tellsPresence(tasks.service(of: leases.lease(numbered: observed.lease).first))
+    }
 
     /// The newest verdict of any service for which `find` returns a value. Each service is read backward until one
     /// matches.
@@ -44,9 +50,8 @@ struct NameObservationReader: UsesTasks, UsesQueues, UsesObservations, UsesIdent
             reading: while let check = try checks.next() {
                 for agreeing in check.decisions(counting: counts).reversed() {
                     guard let last = agreeing.last, best.map({ $0.at < last.at }) ?? true else { break reading }
-                    guard let found = find(NameObservation(agreeing.map(\.row), lease: last.leaseNumber)) else {
-                        continue
-                    }
+                    let observed = NameObservation(agreeing.map(\.row), lease: last.leaseNumber)
+                    guard let found = find(observed), try tellsAboutAccount(observed) else { continue }
                     best = (found, last.at)
                     break reading
                 }
@@ -80,7 +85,7 @@ struct NameObservationReader: UsesTasks, UsesQueues, UsesObservations, UsesIdent
 
     /// Whether the last verdict found no account, or one whose name is broken.
     func isWithoutName(_ user: UserRow) throws -> Bool {
-        let decisions: [Observation] = try queues.services.compactMap {
+        let decisions: [Observation] = try queues.services.filter(context.tellsPresence).compactMap {
             try Findings(of: user, for: $0, in: observations).decision
         }
         guard let last = decisions.max(by: { $0.at < $1.at }) else { return false }

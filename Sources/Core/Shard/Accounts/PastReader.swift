@@ -69,8 +69,11 @@ struct PastReader: UsesUsers, UsesTasks, UsesObservations, UsesDatasets, UsesGra
         let isRenamedSince: Bool = try identities.aliases(of: user).contains {
             $0.state.mention.at > mention.at && $0.state.mention.name != mention.name
         }
+        // The graph reads `checkedAt` and `isAbsent`, and an upload reads `hasName`.
+        let absence = try answers.absenceByOwnChecker(of: user, after: last?.at, asOf: asOf)
         return UserState(
-            key: key, mention: mention, checkedAt: last?.at, isAbsent: isAbsent, hasName: !isNameless && !isRenamedSince
+            key: key, mention: mention, checkedAt: (absence ?? last)?.at, isAbsent: isAbsent || absence != nil,
+            hasName: !isNameless && !isRenamedSince
         )
     }
 

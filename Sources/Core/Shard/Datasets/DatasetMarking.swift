@@ -236,19 +236,19 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
         return step
     }
 
-    /// Creates new tasks for users whose answers no longer meet a dataset's terms. That happens after a revert, or when
-    /// a list was skipped under a lease with a lower `maxConnections`.
+    /// Creates new tasks for users whose answers no longer meet a dataset's terms. That happens after a revert or its undo,
+    /// when an old reading is accepted, or when a list was skipped under a lease with a lower `maxConnections`.
     func askAboutDoubted() throws {
         for uid in datasets.takeDoubted() {
             for question in Question.allCases {
                 guard var user = try users.find(uid: uid),
                     case let findings = try observations.findings(of: user, on: question),
                     [.done, .unmarked].contains(findings.state),
-                    try needs.parts(asking: question, about: user).contains(where: {
+                    let part = try needs.parts(asking: question, about: user).first(where: {
                         try $0.terms != nil && needs.reasonToAsk(question, about: user, with: findings, in: $0) != nil
                     })
                 else { continue }
-                _ = try queue(question, about: &user, with: findings, lane: .normal)
+                _ = try queue(question, about: &user, with: findings, for: part, lane: .normal)
             }
         }
     }
@@ -274,17 +274,19 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
                 if findings.state.isWaiting { try TaskReview(stores: stores).note(question, about: user.uid) }
                 continue
             }
-            effect = min(effect, try queue(question, about: &user, with: findings, lane: lane))
+            effect = min(effect, try queue(question, about: &user, with: findings, for: part, lane: lane))
         }
         return effect
     }
 
-    private func queue(_ question: Question, about user: inout UserRow, with findings: Findings, lane: Lane) throws
-        -> Effect
-    {
+    private func queue(
+        _ question: Question, about user: inout UserRow, with findings: Findings, for part: DatasetPart, lane: Lane
+    ) throws -> Effect {
         guard let service = needs.service(for: question, about: user), service.state != .revoked else { return .kept }
         let marking = Marking(service: service.name, lane: lane)
-        let isResumed: Bool = try resumeUnconfirmedCheck(of: &user, in: service, with: findings)
+        let isResumed: Bool = try resumeUnconfirmedCheck(of: &user, in: service, with: findings) { [user] in
+            try needs.shortfall(of: $0, to: question, about: user, in: part) == nil
+        }
         let isNew: Bool = try marker.recheck(user, marking, queues.queue(marking), origin: .need) || isResumed
         if oldLogResetsDepth(after: findings), service.schema == .users {
             try graph.lists.add(graph.ownerID(user.uid, service.name), depth: ListOwner.outsideCrawl)
@@ -296,14 +298,16 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
     }
 
     /// A new check would throw away the readings of a withdrawn one. Returns whether that one waits again.
-    private func resumeUnconfirmedCheck(of user: inout UserRow, in service: Service, with findings: Findings) throws
-        -> Bool
-    {
+    private func resumeUnconfirmedCheck(
+        of user: inout UserRow, in service: Service, with findings: Findings, if accepts: (Observation) throws -> Bool
+    ) throws -> Bool {
         guard context.version.includes(.taskReasons), findings.state == .unmarked, !findings.undecided.isEmpty else {
             return false
         }
         var readings = UnconfirmedReadings(stores: stores)
-        guard try readings.resume(TaskReasons(stores: stores).latestCheck(of: user, in: service)) else { return false }
+        guard try readings.resume(TaskReasons(stores: stores).latestCheck(of: user, in: service), if: accepts) else {
+            return false
+        }
         try readings.finish()
         user = try users.find(uid: user.uid) ?? user
         return true

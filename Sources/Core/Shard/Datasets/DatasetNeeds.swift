@@ -6,14 +6,15 @@ import Values
 
 /// Computes which checks the datasets need for a user, and the user's progress in each. It writes nothing.
 ///
-/// One rule serves adding, rechecking, schedules and withdrawing: a dataset *wants* a question asked until the user has
-/// an answer that meets the dataset's terms.
+/// One rule serves adding, rechecking, schedules, withdrawing and counting: a dataset *wants* a question asked until the user
+/// has an answer that meets the dataset's terms. ``reasonToAsk(_:about:with:in:)`` is its only home.
 struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
     let stores: Stores
 
     private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
     private var answers: AnswerReader { AnswerReader(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
 
     func service(for question: Question, about user: UserRow) -> Service? {
         user.name.flatMap { context.service(answering: question, on: $0.platform) }
@@ -26,6 +27,8 @@ struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesI
         case unfinishedCheck
         /// A newer result is unconfirmed, disputed or conditional.
         case answerInDoubt
+        /// The answer cannot stand: its client was quarantined, or the account has got another id, or its first one.
+        case answerDiscredited
         case answerTooOld
         /// The list was skipped as too long, under a lower limit than this dataset's.
         case skippedUnderLowerLimit
@@ -44,16 +47,14 @@ struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesI
         -> Reason?
     {
         guard let last = findings.decision else { return .noAnswer }
-        guard let terms = part.terms, let service = service(for: question, about: user) else {
+        guard part.terms != nil, let service = service(for: question, about: user) else {
             return findings.state == .done ? nil : .unfinishedCheck
         }
         if findings.state != .done, !findings.flags.isDisjoint(with: [.unconfirmed, .disputed, .conditional]) {
             return .answerInDoubt
         }
-        let freshness = terms.freshness(
-            for: question, on: service.platform, recheckedUpTo: part.staleUpTo, by: context.clocks)
-        if !freshness.accepts(last.at) { return .answerTooOld }
-        if last.row.isSkipped(butFits: terms.maxConnections(in: service)) { return .skippedUnderLowerLimit }
+        if let reason = try shortfall(of: last, to: question, about: user, in: part) { return reason }
+        if try tasks.openRequests(after: findings).contains(.doubt) { return .answerDiscredited }
         if last.row.list != nil,
             try identities.aliasAnswer(about: user, to: question, after: last.at)?.verdict == .skipped
         {
@@ -72,6 +73,18 @@ struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesI
         }
         if try isBackWithoutProfile(user, after: last, to: question, in: part) { return .backWithoutProfile }
         return nil
+    }
+
+    /// Why a dataset could not do with this result, even if it counted.
+    func shortfall(of result: Observation, to question: Question, about user: UserRow, in part: DatasetPart) throws
+        -> Reason?
+    {
+        guard let terms = part.terms, let service = service(for: question, about: user) else { return nil }
+        let freshness = terms.freshness(
+            for: question, on: service.platform, recheckedUpTo: part.staleUpTo, by: context.clocks)
+        if !freshness.accepts(result.at) { return .answerTooOld }
+        if result.row.isSkipped(butFits: terms.maxConnections(in: service)) { return .skippedUnderLowerLimit }
+        return try mismatches.isMissedForLackOfID(user, in: result) ? .answerDiscredited : nil
     }
 
     /// Whether a check of an alias shows that the account has returned since its profile was erased. The user then
@@ -105,8 +118,9 @@ struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesI
         return try tasks.latest(of: user, service: service.name).flatMap(tasks.origin)
     }
 
-    private func isOrdered(_ question: Question, about user: UserRow) throws -> Bool {
-        try storedOrigin(of: question, about: user).map { $0 == .order } ?? user.marks.contains(.ordered(question))
+    private func isOrdered(_ question: Question, about user: UserRow, with findings: Findings) throws -> Bool {
+        if try tasks.openRequests(after: findings).contains(.order) { return true }
+        return try storedOrigin(of: question, about: user)?.contains(.order) ?? user.marks.contains(.ordered(question))
     }
 
     /// The limit for a user's list: the highest that any of its datasets, or a crawl, allows. So one dataset's limit
@@ -174,7 +188,7 @@ struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesI
             // started.
             if findings.state != .done,
                 try reasonToAsk(question, about: user, with: findings, in: part) != nil
-                    || findings.state.isWaiting && isOrdered(question, about: user)
+                    || findings.state.isWaiting && isOrdered(question, about: user, with: findings)
             {
                 if findings.state == .failed {
                     standing.noteFailure(of: question, inDetail: context.version.includes(.jobs))

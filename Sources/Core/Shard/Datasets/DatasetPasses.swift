@@ -11,11 +11,14 @@ struct DatasetPass: NumberedRecord {
     /// The number of accounts that got a new task, and of those whose tasks were all already under way.
     var requeued: Int = 0
     var running: Int = 0
+    /// Whether the pass leaves failed accounts as they are, because no operator has asked for it.
+    var keepsFailures: Bool = false
 
     static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             nextRow: coder.field(1, \.nextRow), newQuestions: coder.rows(2, \.newQuestions),
-            requeued: coder.field(3, \.requeued), running: coder.field(4, \.running))
+            requeued: coder.field(3, \.requeued), running: coder.field(4, \.running),
+            keepsFailures: coder.field(5, \.keepsFailures))
     }
 }
 
@@ -50,6 +53,15 @@ struct DatasetPasses: UsesDatasets {
     /// Starts a pass for the datasets of a sender's own followers or follows. It stores the members that their ties show.
     func beginWhereTiesShowMembership() {
         for part in datasets.wholeParts where part.terms?.doTiesShowMembership == true { begin(in: part) }
+    }
+
+    /// Starts a pass that holds every stored answer to the present rules. A pass that is under way begins again.
+    func beginReviewOfAnswers() {
+        for var part in datasets.wholeParts {
+            if part.pass?.nextRow == nil { part.pass = DatasetPass(keepsFailures: true) }
+            part.pass?.nextRow = 0
+            datasets.save(part)
+        }
     }
 
     private func begin(in part: DatasetPart, adding added: [Question] = []) {
@@ -102,6 +114,11 @@ struct DatasetPasses: UsesDatasets {
         if let first = pass.nextRow {
             let (rows, next) = try datasets.tables.rows(of: id, from: first)
             for var user in try marking.accounts(firstNamedIn: rows, of: id) {
+                guard !pass.keepsFailures else {
+                    datasets.noteChange(ofUser: user.uid)
+                    datasets.noteDoubt(about: user.uid)
+                    continue
+                }
                 try datasets.refresh(user.uid, in: part)
                 guard part.terms != nil else { continue }
                 let effect: DatasetMarking.Effect = try marking.ask(

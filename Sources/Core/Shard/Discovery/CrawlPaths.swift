@@ -33,7 +33,8 @@ struct CrawlPaths: UsesTasks, UsesQueues, UsesGraph {
 
         // A user that an operator has added has no row, if it is a seed of an earlier release or its service reads no lists.
         guard let task = try tasks.latest(of: user, service: service.name),
-            try service.schema == .users || OldLogTasks(stores: stores).origin(of: task, user, in: service) == .order
+            try service.schema == .users
+                || OldLogTasks(stores: stores).origin(of: task, user, in: service).contains(.order)
         else { return [] }
         return [CrawlPath(source: nil, run: 0, depth: 0)]
     }

@@ -43,7 +43,7 @@ struct CrawlSteering: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
         if isOwn { try discovery.forgetLists(of: owner.id, in: service.name) }
         if try isOwn || paths.paths(of: owner).contains(where: { !paths.isPresent($0, in: service) }) {
             rows += Self.rowsPerReview
-            graph.review(.result, of: owner.id)
+            graph.review(isOwn && context.version.includes(.separateJobs) ? .path : .result, of: owner.id)
         }
         return owner.id.next.rawValue
     }
@@ -90,8 +90,19 @@ struct CrawlSteering: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
         }
         let id = graph.ownerID(user.uid, name)
         try paths.save(paths.paths(of: user, in: service).filter { !$0.isSeed }, of: id, in: name)
-        if let task = try tasks.latest(of: user, service: name) { try tasks.table.setOrigin(.need, of: task) }
+        try cancelOrders(for: user, in: name)
         try graph.crawl.unpark(user.uid, by: name)
         graph.review(.result, of: id)
+    }
+
+    /// Earlier orders go too, because a revert would open them again.
+    private func cancelOrders(for user: UserRow, in name: ServiceName) throws {
+        guard context.version.includes(.openRequests) else {
+            if let task = try tasks.latest(of: user, service: name) { try tasks.setOrigin(.need, of: task) }
+            return
+        }
+        for task in try tasks.all(of: user, service: name) {
+            try tasks.setOrigin(tasks.origin(of: task.key)?.intersection(.doubt) ?? .need, of: task.key)
+        }
     }
 }

@@ -20,11 +20,13 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
     /// Follows the owner's lists that lead on, and forgets the others. So the counts of what was left out are always about
     /// the lists that lead on now, each counted once.
     ///
-    /// - Parameter again: also follows those that were followed before.
+    /// - Parameter again: also follows those that were followed before, and one that only a dataset has asked for.
     func follow(_ check: LatestCheck, again: Bool) throws {
         let service = check.service
         guard service.schema == .users, let owner = try graph.lists.owner(check.owner) else { return }
         let lead = paths.lead(among: check.paths, in: service)
+        if lead != nil, !again, try keepsEarlierList(of: owner, check) { return }
+
         let present = try lead == nil ? [] : presentLists(of: owner, check)
         try countIfSkipped(check, isLeading: lead != nil, size: present.first?.size)
 
@@ -36,6 +38,15 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
 
         guard let lead else { return }
         for list in leading where again || list.state != .followed { try follow(list, by: lead, in: service) }
+    }
+
+    /// A dataset's lists discover nobody. So the crawl stays with the list that it has, unless that one was reverted.
+    private func keepsEarlierList(of owner: ListOwner, _ check: LatestCheck) throws -> Bool {
+        guard context.version.includes(.separateJobs), check.findings.decision?.row.verdict == .listed,
+            try TaskReasons(stores: stores).isResultOnlyForDataset(check),
+            let history = try ListHistory(owner, in: lists)
+        else { return false }
+        return try graph.lists.followed(of: owner.id).allSatisfy { try history.counts($0.id.number) }
     }
 
     /// For a caller that has only the owner, and may be replaying an old log.
@@ -61,7 +72,9 @@ struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
 
     /// Whether another service has found that the account is gone or has opted out, after its list was read.
     private func wasFoundAbsent(_ user: UserRow, since time: Timestamp) throws -> Bool {
-        guard time < context.now, let last = try AnswerReader(stores: stores).lastCheck(of: user) else { return false }
+        guard time < context.now, let last = try AnswerReader(stores: stores).lastCheckForGraph(of: user) else {
+            return false
+        }
         return last.isAbsent && last.checkedAt.map { $0 >= time } == true
     }
 

@@ -14,6 +14,11 @@ extension ShardContext {
 
     func platform(of service: ServiceName) -> Platform { self.service(service)?.platform ?? .first }
 
+    /// Whether the service's verdicts say if an account exists. A checker of one's own may mean anything by `nonexistent`.
+    func tellsPresence(_ service: ServiceName) -> Bool {
+        !settings(service).ownChecker || !version.includes(.separateJobs)
+    }
+
     /// Refuses marking for an unknown or revoked service.
     func refusal(for marking: Marking) -> CheckRefusal? {
         guard let service = self.service(marking.service) else { return .unknownService }

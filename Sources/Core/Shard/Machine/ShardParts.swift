@@ -67,6 +67,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
         if versionBrings(.contacts) { try datasets.catalog.countEarlierNotes() }
         if context.listLimits != oldLimits { datasetPasses.beginAll() }
         if versionBrings(.departuresByTies) { datasetPasses.beginWhereTiesShowMembership() }
+        if versionBrings(.openRequests) { datasetPasses.beginReviewOfAnswers() }
         if versionBrings(.downtime) { try restartWaits() }
         try trust.review(oldSampled.filter { !context.sampledServices.contains($0) })
         if versionBrings(.taskReasons) { try OldLogTasks(stores: stores).beginTakeover() }

@@ -39,7 +39,7 @@ final class Stores {
         trust = try TrustStore(context: context, queues: queues, cache: cache)
         let bucketsTable = BucketsTable(sql: context.sql, queues: queues)
         let hooks = TaskHooks(datasets: datasets, graph: graph, identities: identities, trust: trust)
-        tasks = TaskStore(context: context, queues: queues, users: users, buckets: bucketsTable, hooks: hooks)
+        tasks = try TaskStore(context: context, queues: queues, users: users, buckets: bucketsTable, hooks: hooks)
         buckets = try BucketStore(
             table: bucketsTable, cache: cache, context: context, users: users, tasks: tasks, hooks: hooks)
         observations = try ObservationStore(context: context, tasks: tasks, leases: leases, statuses: trust.statuses)
@@ -178,6 +178,14 @@ extension UsesQueues {
     func replaceVerdict(_ old: Verdict?, by new: Verdict?, of uid: Int64, in service: ServiceName) {
         stores.queues.replaceVerdict(old, by: new, in: service)
         stores.datasets.noteChange(ofUser: uid)
+        if context.version.includes(.openRequests) {
+            // Unlike a report, this verdict can be of any age. It may be too old for a dataset, an order or a crawl.
+            stores.datasets.noteDoubt(about: uid)
+            if stores.graph.isInUse || stores.tasks.hasOrdersAfterRevert {
+                stores.graph.review(.result, of: stores.graph.ownerID(uid, service))
+            }
+            if new == .nonexistent { stores.identities.noteRedecision(of: uid) }
+        }
         let losesList = old == .listed && context.version.includes(.discoveryPasses)
         if new == .listed || losesList { stores.graph.noteChange(of: stores.graph.ownerID(uid, service)) }
         if new == nil { stores.graph.noteWaiting(stores.graph.ownerID(uid, service)) }

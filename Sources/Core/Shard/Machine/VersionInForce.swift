@@ -32,6 +32,8 @@ struct VersionInForce {
         static var taskReasons: Feature { Feature(since: StateVersion.taskReasons) }
         static var vouchedAgreements: Feature { Feature(since: StateVersion.vouchedAgreements) }
         static var safeDefaults: Feature { Feature(since: StateVersion.safeDefaults) }
+        static var openRequests: Feature { Feature(since: StateVersion.openRequests) }
+        static var separateJobs: Feature { Feature(since: StateVersion.separateJobs) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [

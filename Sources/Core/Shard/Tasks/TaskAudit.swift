@@ -36,8 +36,8 @@ private struct TaskAudit: UsesUsers, UsesQueues, UsesGraph {
         // A changed `maxConnections` takes effect with the next run.
         if reasons.isReached(check), check.findings.decision?.row.verdict == .skipped { return nil }
         guard check.isWaiting else {
-            return try reasons.isReached(check) && reasons.lacksTask(check)
-                ? "lacks the task that its crawl needs" : nil
+            if try reasons.isReached(check) && reasons.lacksTask(check) { return "lacks the task that its crawl needs" }
+            return try reasons.lacksOrderedTask(check) ? "lacks the task that its order needs" : nil
         }
         let isReviewedLater = check.task?.state == .leased
         return try isReviewedLater || reasons.reason(for: check) != nil ? nil : "waits without a reason"
@@ -45,7 +45,7 @@ private struct TaskAudit: UsesUsers, UsesQueues, UsesGraph {
 }
 
 extension ShardMachine {
-    /// The tasks that wait without a reason, and the accounts for which a crawl waits without a task. O(users).
+    /// The tasks that wait without a reason, and the accounts for which an order or a crawl waits without a task. O(users).
     ///
     /// - Returns: `nil` while a job may still be mending them, and before state version 15.
     package func violationsOfTaskReasons() throws -> [String]? {

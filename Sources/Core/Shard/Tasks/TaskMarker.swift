@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Gives a user a task: its first one for a service, another one, or an urgent one in place of a normal one.
-struct TaskMarker: UsesTasks, UsesQueues, UsesBuckets, UsesDatasets, UsesGraph {
+struct TaskMarker: UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesDatasets, UsesGraph {
     let stores: Stores
 
     /// Marks one user; an urgent mark raises a waiting task.
@@ -28,7 +28,8 @@ struct TaskMarker: UsesTasks, UsesQueues, UsesBuckets, UsesDatasets, UsesGraph {
         }
         let status = try tasks.status(of: last)
         guard !status.outcome.isWaiting else {
-            try join(last, of: user, marking, origin: origin)
+            let isAfterRevert = try origin.contains(.order) && hasRevertedResult(last)
+            try join(last, of: user, marking, origin: isAfterRevert ? origin.union(.orderAfterRevert) : origin)
             return false
         }
         try tasks.add(for: user, to: queue, replacing: status.state, origin: origin)
@@ -38,22 +39,38 @@ struct TaskMarker: UsesTasks, UsesQueues, UsesBuckets, UsesDatasets, UsesGraph {
     /// Checks a user again because its last check cannot stand. An operator's order passes on to the new task. Any other
     /// is withdrawn at the end of the log entry, unless a dataset or a crawl has the user.
     func repeatCheck(of user: UserRow, _ marking: Marking, origin: TaskOrigin) throws {
-        var origin = origin
-        if context.version.includes(.taskReasons), let service = context.service(marking.service),
-            try TaskReasons(stores: stores).latestCheck(of: user, in: service).origin == .order
-        {
-            origin = .order
-        }
+        let origin = try wasOrdered(user, in: marking.service) ? joining(origin, .order) : origin
         _ = try recheck(user, marking, queues.queue(marking), origin: origin)
         graph.review(.task, of: graph.ownerID(user.uid, marking.service))
+    }
+
+    /// Whether an operator has asked for the user's result. A dataset's later check has only renewed that result.
+    private func wasOrdered(_ user: UserRow, in name: ServiceName) throws -> Bool {
+        guard context.version.includes(.taskReasons), let service = context.service(name) else { return false }
+        if try TaskReasons(stores: stores).latestCheck(of: user, in: service).origin.contains(.order) { return true }
+        return try context.version.includes(.openRequests)
+            && tasks.all(of: user, service: name).contains { $0.origin?.contains(.order) == true }
+    }
+
+    private func hasRevertedResult(_ task: TaskKey) throws -> Bool {
+        guard !observations.revertMarks.isEmpty else { return false }
+        var checks = CheckReader(upTo: task, in: observations)
+        return try checks.next()?.wasEverReverted == true
+    }
+
+    /// In old logs, an order replaces the rest of an origin.
+    private func joining(_ first: TaskOrigin, _ second: TaskOrigin) -> TaskOrigin {
+        let both = first.union(second)
+        return both.contains(.order) && !context.version.includes(.openRequests) ? .order : both
     }
 
     /// Lets a second request share the user's latest task.
     private func join(_ key: TaskKey, of user: UserRow, _ marking: Marking, origin: TaskOrigin) throws {
         if context.version.includes(.taskReasons), origin != .need {
             let earlier = try tasks.origin(of: key)
-            if earlier != .order, earlier != origin {
-                try tasks.table.setOrigin(origin, of: key)
+            let joined = joining(earlier ?? [], origin)
+            if joined != earlier {
+                try tasks.setOrigin(joined, of: key)
                 datasets.noteChange(ofUser: user.uid)
                 graph.review(.task, of: graph.ownerID(user.uid, marking.service))
             }

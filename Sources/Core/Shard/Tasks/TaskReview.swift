@@ -4,7 +4,7 @@ import Values
 /// Keeps the tasks in step with their reasons, at the end of each log entry.
 ///
 /// Whatever gives or takes a reason only notes the owner: a stop, a new run, a deleted dataset, a revert, a found path. The
-/// review then withdraws a task that has no reason, and gives a crawl the task that it lacks. A leased task cannot be taken
+/// review then withdraws a task that has no reason, and gives an order or a crawl the task that it lacks. A leased task cannot be taken
 /// back, so it is reviewed again when its lease ends.
 struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesDatasets, UsesGraph
 {
@@ -12,9 +12,9 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, Us
     enum Scope: Comparable {
         /// Its task may have lost its reason.
         case task
-        /// Its results or its paths. A crawl may now need a task, and other lists may lead on.
+        /// Its results or its paths. An order or a crawl may now need a task, and other lists may lead on.
         case result
-        /// It has a shorter path, so its lists are followed again.
+        /// It has a shorter path or is in a new run, so its lists are followed again.
         case path
     }
 
@@ -48,8 +48,11 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, Us
             if check.isWaiting {
                 reason = try reasons.reason(for: check)
                 if reason == nil { try withdraw(check) }
+            } else if scope >= .result, try reasons.lacksOrderedTask(check) {
+                try queue(check, origin: .order)
             } else if scope >= .result, reasons.isReached(check), try reasons.lacksTask(check) {
-                if try !readings.resume(check) { try queue(check) }
+                let isResumed = try readings.resume(check) { try reasons.crawlAccepts($0, in: check.service) }
+                if !isResumed { try queue(check, origin: check.isInDoubt ? .doubt : .need) }
             }
             try recount(check, reason: reason)
         }
@@ -64,9 +67,9 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, Us
         graph.review(.task, of: graph.ownerID(uid, service.name))
     }
 
-    private func queue(_ check: LatestCheck) throws {
+    private func queue(_ check: LatestCheck, origin: TaskOrigin) throws {
         let marking = Marking(service: check.service.name, lane: .normal)
-        _ = try marker.recheck(check.user, marking, queues.queue(marking), origin: check.isInDoubt ? .doubt : .need)
+        _ = try marker.recheck(check.user, marking, queues.queue(marking), origin: origin)
     }
 
     private func withdraw(_ check: LatestCheck) throws {

@@ -32,14 +32,32 @@ enum TaskMark: Int64, ColumnProxy {
     case waiting = 0, moved = 1, deleted = 2, withdrawn = 3
 }
 
-/// Who has asked for a check. The raw values are stored: never renumber them.
-enum TaskOrigin: Int64 {
-    /// An operator. That is a reason until the check is done.
-    case order = 1
-    /// A dataset or a crawl that lacked a result.
-    case need = 2
+/// Who has asked for a check, and why. The bits are stored: never move them.
+struct TaskOrigin: OptionSet {
+    let rawValue: Int64
+
+    /// Only a dataset or a crawl that lacked a result.
+    static let need: TaskOrigin = []
+    /// An operator. That is a reason until this check or a later one has a result.
+    static let order: TaskOrigin = TaskOrigin(rawValue: 1)
     /// The check repeats one whose result is in doubt. Datasets and crawls need it although they have that result.
-    case doubt = 3
+    static let doubt: TaskOrigin = TaskOrigin(rawValue: 2)
+    /// The order is newer than the check's reverted results, so an undo that brings them back does not carry it out.
+    static let orderAfterRevert: TaskOrigin = TaskOrigin(rawValue: 4)
+}
+
+extension TaskOrigin {
+    /// State version 15 has only these origins, and stores them as 1, 2 and 3. All others are stored above those two bits.
+    private static let simple: [TaskOrigin] = [.order, .need, .doubt]
+    private static let all: TaskOrigin = [.order, .doubt, .orderAfterRevert]
+
+    /// Never 0, which stands for a task without an origin.
+    var code: Int64 { Self.simple.firstIndex(of: self).map { Int64($0) + 1 } ?? rawValue << 2 }
+
+    init?(code: Int64) {
+        self = (1...3).contains(code) ? Self.simple[Int(code) - 1] : TaskOrigin(rawValue: code >> 2)
+        guard self.code == code, isSubset(of: Self.all) else { return nil }
+    }
 }
 
 extension TaskState {

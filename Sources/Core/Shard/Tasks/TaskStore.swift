@@ -4,6 +4,8 @@ import Values
 /// The tasks of a shard: it appends them, follows a user's chain of them, and says how far each one is.
 final class TaskStore {
     let table: TasksTable
+    /// Whether any task has had ``TaskOrigin/orderAfterRevert``. Until then, an undo need not look for one.
+    private(set) var hasOrdersAfterRevert: Bool
 
     private let context: ShardContext
     let queues: TaskQueues
@@ -13,13 +15,14 @@ final class TaskStore {
 
     init(
         context: ShardContext, queues: TaskQueues, users: UsersTable, buckets: BucketsTable, hooks: TaskHooks
-    ) {
+    ) throws {
         self.context = context
         self.queues = queues
         self.users = users
         self.buckets = buckets
         self.hooks = hooks
         table = TasksTable(sql: context.sql, queues: queues)
+        hasOrdersAfterRevert = try context.load("ordersAfterRevert") ?? false
     }
 
     func service(of key: TaskKey) -> ServiceName { queues[key.queue].service }
@@ -77,6 +80,33 @@ final class TaskStore {
             task = try table.task(earlier)
         }
         return task?.origin
+    }
+
+    func setOrigin(_ origin: TaskOrigin, of key: TaskKey) throws {
+        try table.setOrigin(origin, of: key)
+        guard origin.contains(.orderAfterRevert), !hasOrdersAfterRevert else { return }
+        hasOrdersAfterRevert = true
+        try context.store("ordersAfterRevert", true)
+    }
+
+    /// The orders and doubts that no result has settled yet, whichever of the user's tasks they came with.
+    ///
+    /// They are derived from the results. So a revert opens them again, and a withdrawn task loses none.
+    func openRequests(after findings: Findings) throws -> TaskOrigin {
+        guard context.version.includes(.openRequests) else { return [] }
+        var requests: TaskOrigin = []
+        for task in findings.openTasks { requests.formUnion(try origin(of: task) ?? []) }
+
+        let isRestored = findings.decision?.reverts.isEmpty == false
+        if isRestored, let task = findings.decidingTask, try origin(of: task)?.contains(.orderAfterRevert) == true {
+            requests.insert(.order)
+        }
+        return requests
+    }
+
+    /// All of the user's tasks of a service, newest first.
+    func all(of user: UserRow, service: ServiceName) throws -> [Task] {
+        try chain(from: user.last).filter { self.service(of: $0.key) == service }
     }
 
     /// The user's latest task of a service.

@@ -54,6 +54,6 @@ struct OldLogTasks: UsesUsers, UsesTasks, UsesLeases, UsesObservations, UsesGrap
         guard let user = try users.find(uid: uid), let service = needs.service(for: question, about: user),
             let task = try tasks.latest(of: user, service: service.name), try tasks.origin(of: task) == nil
         else { return }
-        try tasks.table.setOrigin(origin(of: task, user, in: service, isLeaving: true), of: task)
+        try tasks.setOrigin(origin(of: task, user, in: service, isLeaving: true), of: task)
     }
 }

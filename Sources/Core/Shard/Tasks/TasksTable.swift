@@ -54,7 +54,7 @@ struct TasksTable {
         try sql.run("UPDATE tasks SET mark = mark & ? | ? WHERE key = ?", Self.markMask, Self.column(for: origin), key)
     }
 
-    private static func column(for origin: TaskOrigin?) -> Int64 { (origin?.rawValue ?? 0) << markBits }
+    private static func column(for origin: TaskOrigin?) -> Int64 { (origin?.code ?? 0) << markBits }
 
     /// Records the arrival time of `key` and the following tasks of its queue.
     func arrived(_ key: TaskKey, at: Timestamp) throws { try sql.run("INSERT INTO arrivals VALUES(?, ?)", key, at) }
@@ -68,7 +68,7 @@ struct TasksTable {
 
     private func task(_ row: StoredRow) throws -> Task {
         let column: Int64 = try row[2]
-        let (mark, origin) = (TaskMark(rawValue: column & Self.markMask), TaskOrigin(rawValue: column >> Self.markBits))
+        let (mark, origin) = (TaskMark(rawValue: column & Self.markMask), TaskOrigin(code: column >> Self.markBits))
         try row.require(mark != nil && (origin != nil || column >> Self.markBits == 0), at: 2)
         return try Task(
             key: row[0], uid: row[1], mark: mark ?? .waiting, origin: origin,

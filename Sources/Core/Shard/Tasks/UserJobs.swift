@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Marks or rechecks all users of a shard, in steps of one log entry.
-final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations {
+final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDatasets {
     let reports: JobReports
     private let table: JobsTable
 
@@ -58,7 +58,18 @@ final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations {
         let isUnmarked = try !tasks.isMarked(user, for: marking.service)
         try hooks.markOfAllOrdered(for: user, isUnmarked: isUnmarked, in: marking.service)
         // The order is not about the others, but an urgent one raises their tasks.
-        return try marker.mark(user, marking, queue, origin: isUnmarked ? .order : .need)
+        let isOrdered = try isUnmarked || waitsOnlyForDatasets(user, in: marking.service)
+        return try marker.mark(user, marking, queue, origin: isOrdered ? .order : .need)
+    }
+
+    /// Such a user would become unmarked again when its datasets are deleted. The order keeps its task, but makes no seed.
+    private func waitsOnlyForDatasets(_ user: UserRow, in name: ServiceName) throws -> Bool {
+        guard context.version.includes(.openRequests), datasets.wasEverUsed, let service = context.service(name),
+            let task = try tasks.latest(of: user, service: name), try tasks.status(of: task).outcome.isWaiting
+        else { return false }
+        let reasons = TaskReasons(stores: stores)
+        // A leased task has no reason if its dataset is deleted already.
+        return try reasons.reason(for: reasons.latestCheck(of: user, in: service)) ?? .dataset == .dataset
     }
 
     private func recheck(_ user: UserRow, ifOlderThan moment: Timestamp, _ marking: Marking, _ queue: Int) throws

@@ -12,13 +12,17 @@ struct UnconfirmedReadings: UsesTasks, UsesQueues, UsesBuckets, UsesObservations
     init(stores: Stores) { self.stores = stores }
 
     /// Returns `false`, and has changed nothing, if the check has no reading to keep.
-    mutating func resume(_ check: LatestCheck) throws -> Bool {
+    ///
+    /// - Parameter accepts: whether the caller could do with a reading. Any of them may become the verdict without a look-up,
+    ///   and an outdated one would dispute a new one. So all must pass.
+    mutating func resume(_ check: LatestCheck, if accepts: (Observation) throws -> Bool) throws -> Bool {
         guard let task = check.task, task.outcome == .withdrawn else { return false }
         let service = check.service
         let current = try observations.currentVerdict(upTo: task.key, service: service.name)
         let votes = current.quorum.votes
         guard !current.isOfLatestTask, let last = votes.last, try last.at >= graph.ledger.freshSince(in: service.name)
         else { return false }
+        if context.version.includes(.openRequests), try !votes.allSatisfy(accepts) { return false }
 
         guard case (var bucket, let position)? = task.bucket else {
             try tasks.table.mark(task.key, .moved)

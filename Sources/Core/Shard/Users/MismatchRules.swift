@@ -77,10 +77,50 @@ struct MismatchRules: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases,
             try table.correct(user.uid, to: account, at: context.now)
             try checkAgain(user, isOtherAccount: user.marks.contains(.foundID) && user.account != account)
         } else if context.version.includes(.accounts) {
+            if try mayBeMissedByName(user) { try table.correct(user.uid, to: account, at: context.now) }
             try checkAgain(user, isOtherAccount: false)
         }
+        try recheckIfMissed(user.uid)
         return try users.find(uid: user.uid)
     }
+
+    // MARK: Accounts that were missed for lack of their id
+
+    /// Whether a result `nonexistent` is stored or may be on its way. Only then is the time of a first id worth storing.
+    private func mayBeMissedByName(_ user: UserRow) throws -> Bool {
+        guard context.version.includes(.openRequests) else { return false }
+        return try tasks.chain(from: user.last).contains { task in
+            let status = try tasks.status(of: task.key)
+            return try status.state == .leased
+                || observations.observed(status).observations.contains { $0.row.verdict == .nonexistent }
+        }
+    }
+
+    /// Whether the result is `nonexistent`, and its lease lacked the user's present id. The account may have another name.
+    func isMissedForLackOfID(_ user: UserRow, in result: Observation) throws -> Bool {
+        guard result.row.verdict == .nonexistent, context.version.includes(.openRequests),
+            let corrected = try table.correction(of: user.uid)?.at
+        else { return false }
+        return try !Self.isCurrent(leases.lease(numbered: result.leaseNumber), since: corrected)
+    }
+
+    /// Repeats the checks whose verdict is such a result. It can become the verdict long after the id has arrived.
+    func recheckIfMissed(_ uid: Int64) throws {
+        guard context.version.includes(.openRequests), try table.correction(of: uid) != nil else { return }
+        for service in queues.services {
+            guard let user = try users.find(uid: uid), let task = try tasks.latest(of: user, service: service) else {
+                continue
+            }
+            let findings = try Findings(of: user, for: service, in: observations)
+            let marking = Marking(service: service, lane: tasks.lane(of: task))
+            guard let result = findings.decision, try isMissedForLackOfID(user, in: result),
+                try !tasks.openRequests(after: findings).contains(.doubt), context.refusal(for: marking) == nil
+            else { continue }
+            try marker.repeatCheck(of: user, marking, origin: .doubt)
+        }
+    }
+
+    // MARK: Retrying
 
     /// Forgets the mismatches with an id that is taken back, and retries the user.
     func dismiss(of user: UserRow) throws {

@@ -13,8 +13,10 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
     /// The answers about a user's account, with what its aliases know. `nil` for a deleted user.
     ///
     /// - Parameter written: the name that a row has for the account, if that is not the user's own.
+    /// - Parameter isForGraph: see ``lastCheckForGraph(of:asOf:read:)``.
     func answer(
-        about user: UserRow, to questions: [Question], writtenAs written: ScreenName? = nil, asOf: Timestamp? = nil
+        about user: UserRow, to questions: [Question], writtenAs written: ScreenName? = nil, asOf: Timestamp? = nil,
+        isForGraph: Bool = false
     )
         throws -> AccountAnswer?
     {
@@ -44,7 +46,9 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
                 try asOf == nil
                 ? latestAnswer(to: question, about: user, findings) : self.answer(to: question, about: user, findings)
         }
-        state.lastCheck = try lastCheck(of: user, asOf: asOf, read: read)
+        state.lastCheck =
+            try isForGraph
+            ? lastCheckForGraph(of: user, asOf: asOf, read: read) : lastCheck(of: user, asOf: asOf, read: read)
         state.fill(&answer)
         answer.mention = try currentName.mention(of: user, asOf: asOf, orSeenAt: seenAt)
         if let asOf, written?.isID != true, try isUnidentified(user, at: asOf) {
@@ -91,11 +95,29 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
     }
 
     /// The last check of each service that is not built in, if it has shown whether the account is there.
-    ///
-    /// A checker of one's own may not see that an account has opted out. So it can show only that an account is gone.
     func checksOfOtherServices(of user: UserRow, asOf: Timestamp? = nil) throws -> [Observation] {
+        try lastChecks(of: user, in: context.otherServices.filter { context.tellsPresence($0.name) }, asOf: asOf)
+    }
+
+    /// The last check, or a later one in which a checker of one's own has found the account gone or opted out.
+    ///
+    /// Only the graph follows such a checker. There, leaving an account out is the safe mistake.
+    func lastCheckForGraph(of user: UserRow, asOf: Timestamp? = nil, read: ReadFindings = []) throws -> QuestionAnswer?
+    {
+        let last = try lastCheck(of: user, asOf: asOf, read: read)
+        return try absenceByOwnChecker(of: user, after: last?.checkedAt, asOf: asOf).map { .init(presenceIn: $0) }
+            ?? last
+    }
+
+    func absenceByOwnChecker(of user: UserRow, after time: Timestamp?, asOf: Timestamp?) throws -> Observation? {
+        try lastChecks(of: user, in: context.otherServices.filter { !context.tellsPresence($0.name) }, asOf: asOf)
+            .filter { $0.at > time ?? .never }.max { $0.at < $1.at }
+    }
+
+    /// A checker of one's own may not see that an account has opted out. So it can show only that an account is gone.
+    private func lastChecks(of user: UserRow, in services: [Service], asOf: Timestamp?) throws -> [Observation] {
         guard context.version.includes(.taskReasons) else { return [] }
-        return try context.otherServices.compactMap { service in
+        return try services.compactMap { service in
             guard service.platform == user.name?.platform, queues.services.contains(service.name),
                 let last = try Findings(of: user, for: service.name, asOf: asOf, in: observations)
                     .lastDecision(where: { $0.row.verdict != .unknown })
@@ -158,7 +180,7 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
         return try user.marks.contains(.withdrawn) && Findings(of: user, for: service, in: observations).decision != nil
     }
 
-    /// The users that a service has asked about, or any, with their answers. In order of arrival.
+    /// The nodes of a graph: the users that a service has asked about, or any, with their answers. In order of arrival.
     func askedAccounts(_ service: ServiceName?, asOf: Timestamp?, _ page: Page) throws -> Listing<AccountAnswer> {
         let after: Int64 = min(max(0, page.cursor(Int64.self) ?? 0), users.nextUID)
         let limit: Int = min(max(1, page.limit), Limits.rowsPerEntry)
@@ -169,11 +191,11 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
                 asOf.map({ user.added <= $0 }) ?? true
             else { return nil }
             let asked: [Question] = try Question.allCases.filter { try wasAsked(user, by: $0.service(on: platform)) }
-            guard asked.isEmpty else { return try answer(about: user, to: asked, asOf: asOf) }
+            guard asked.isEmpty else { return try answer(about: user, to: asked, asOf: asOf, isForGraph: true) }
 
             guard try context.otherServices.contains(where: { try wasAsked(user, by: $0.name) }) else { return nil }
             var answer = try answer(about: user, to: [], asOf: asOf)
-            if let last = try lastCheck(of: user, asOf: asOf) {
+            if let last = try lastCheckForGraph(of: user, asOf: asOf) {
                 answer?.flags.formUnion(
                     last.flags.union(last.verdict.flatMap { AnswerFlag(rawValue: $0.name) }.map { [$0] } ?? []))
             }

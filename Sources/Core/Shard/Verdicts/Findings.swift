@@ -12,6 +12,10 @@ struct Findings {
     private(set) var undecided: [Observation] = []
     /// The state of the latest task.
     private(set) var state: TaskState = .unmarked
+    /// The last task of the check that made `decision`.
+    private(set) var decidingTask: TaskKey?
+    /// The last task of each check that is newer than `decision`, or is not done yet.
+    private(set) var openTasks: [TaskKey] = []
     /// Whether the latest verdict rests on one of two camps.
     private var isContested: Bool = false
     /// Whether all its clients are quarantined.
@@ -33,6 +37,10 @@ struct Findings {
             let replaced: [Observation] = take(check, store.statuses) { $0.counts(for: user, asOf: asOf) }
             conditional = laterConditional ?? conditional
             if isLatest { state = check.state } else { undecided = laterUndecided }
+            if let task = check.tasks.last?.key {
+                if decision != nil { decidingTask = task }
+                if decision == nil || isLatest && state != .done { openTasks.append(task) }
+            }
             isLatest = false
             guard let decision, !replaced.isEmpty || !reader.isAtEnd else { continue }
             reader.goOn(after: decision, with: replaced)

@@ -44,12 +44,18 @@ extension Shards {
     /// The same for a dataset with terms.
     @discardableResult
     func addDataset(_ rows: [String], under change: DatasetChange) throws -> DatasetID {
-        var record = try store(rows)
-        let terms = DatasetTerms(change, at: now)
+        try addDataset(rows, as: "people", under: change, replacing: nil).id
+    }
+
+    func addDataset(_ rows: [String], as dataset: String, under change: DatasetChange, replacing old: DatasetRecord?)
+        throws -> DatasetRecord
+    {
+        var record = try store(rows, as: dataset, replacing: old != nil)
+        let terms = old?.terms?.replaced(by: change, of: old?.id, at: now) ?? DatasetTerms(change, at: now)
         (record.terms, record.questions) = (terms, terms.questions)
         for shard in ids { while try step(.adoptUnder(terms, record.id, .normal), at: shard).next != nil {} }
-        try step(.publish(record, replacing: false))
-        return record.id
+        try step(.publish(record, replacing: old != nil))
+        return record
     }
 
     @discardableResult

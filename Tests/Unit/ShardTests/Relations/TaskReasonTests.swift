@@ -175,6 +175,55 @@ struct TaskReasonTests {
         #expect(try state(of: crawl) == .running)
     }
 
+    /// A dataset that accepts no earlier list.
+    private func addFreshDataset(_ rows: [String], to crawl: Crawl) throws {
+        var change = DatasetChange(questions: [.followings])
+        change.maxAgeSeconds = 0
+        try crawl.shards.addDataset(rows, under: change)
+    }
+
+    @Test(
+        "a dataset's list does not wake a crawl that has ended, but service discover follows it",
+        arguments: ["seed", "a", "empty"])
+    func I26_datasetWakesNoCrawl(member: String) throws {
+        let crawl = try crawl()
+        try read(crawl, from: ["seed", "empty"])
+        let before = try crawl.discovery().discovered
+        try addFreshDataset([member], to: crawl)
+        let later = Self.follows.merging([member: ["new"]], uniquingKeysWith: +)
+        #expect(try read(crawl, later) == [member])
+        #expect(try crawl.listed(by: member).contains("new"))
+        #expect(try crawl.discovery().discovered == before)
+        #expect(try state(of: crawl) == .ended(by: []))
+
+        try steer(crawl, .discover)
+        #expect(try read(crawl, later) == ["new"])
+    }
+
+    @Test("a dataset's list leads on if the crawl waits for it too, or if the crawl's own is reverted")
+    func datasetListForCrawl() throws {
+        let crawl = try crawl()
+        try crawl.list("seed", ["invented"], by: crawl.eve)
+        try crawl.shards.add(["right"], service: .followings)
+        try addFreshDataset(["seed", "right"], to: crawl)
+        #expect(try read(crawl) == ["invented", "r", "right", "seed"])
+
+        try crawl.shards.revert(crawl.eve)
+        #expect(try read(crawl) == ["a", "a1", "a2", "b", "b1"])
+    }
+
+    @Test("a revert does not bring back the order for a forgotten seed")
+    func forgottenSeedAfterRevert() throws {
+        let crawl = try crawl()
+        try read(crawl, from: ["empty"])
+        try steer(crawl, .discover, isNextMonth: true)
+        try read(crawl)
+        try steer(crawl, .stop)
+        try crawl.apply(.graph(.forgetSeed(name("empty"), .followings)), at: "empty")
+        try crawl.shards.revert(crawl.ann)
+        #expect(try read(crawl) == [])
+    }
+
     @Test("of two services that feed each other, both run while one has work, and a deleted seed's paths end")
     func mutualServices() throws {
         let crawl = try crawl { ($0.maxDepth, $0.discoverFor) = (5, [.followings, .followers]) }

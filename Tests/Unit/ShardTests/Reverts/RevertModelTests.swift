@@ -38,6 +38,8 @@ private final class RevertRun {
     private var held: [(Volunteer, LeaseRecord)] = []
     /// For each user, the results of each of its checks.
     private var checks: [String: [[Reported]]] = [:]
+    /// The users whose unfinished check had results when they were rechecked.
+    private var rechecked: Set<String> = []
     private var reverts: [(id: RevertID, client: ClientID, window: Range<Timestamp>)] = []
     /// For each user, its verdicts at earlier times.
     private var past: [String: [(at: Timestamp, verdicts: [Verdict])]] = [:]
@@ -67,7 +69,8 @@ private final class RevertRun {
         case 0..<10: held += try shards.lease(volunteer).map { (volunteer, $0) }
         case 10..<22 where !held.isEmpty: try report()
         case 22..<26:
-            if try shards.state(user) == .done { checks[user]?.append([]) }
+            if try shards.state(user) == .done { beginCheck(of: user) }
+            if checks[user]?.last?.isEmpty == false { rechecked.insert(user) }
             try shards.checkAgain(user, lane: below(2) == 0 ? .urgent : .normal)
         case 26..<29: try revert(volunteer.id)
         case 29..<31 where !reverts.isEmpty:
@@ -77,10 +80,29 @@ private final class RevertRun {
             try shards.apply(.deleteUser(name(user)), to: shards.shard(of: name(user)))
             try shards.add([user])
             (checks[user], past[user]) = ([[]], [])
+            rechecked.remove(user)
         default:
             try shards.deliverCarelessly()
-            try shards.apply(.jobStep, to: shards.ids[below(2)])
+            try runJobs { try shards.apply(.jobStep, to: shards.ids[below(2)]) }
         }
+    }
+
+    private func beginCheck(of user: String) {
+        checks[user]?.append([])
+        rechecked.remove(user)
+    }
+
+    /// An undo begins a new check for a user whose recheck is newer than the results that it brings back.
+    private func runJobs(_ run: () throws -> Void) throws {
+        let before = try rechecked.sorted().map { (user: $0, markings: try markings(of: $0)) }
+        try run()
+        for (user, earlier) in before where try markings(of: user) > earlier { beginCheck(of: user) }
+    }
+
+    private func markings(of user: String) throws -> Int {
+        let found = try shards.query(.events(name(user), Page(limit: 1000)), of: shards.shard(of: name(user)))
+        guard case .events(let events) = found else { return 0 }
+        return events.items.count { $0.kind == "markedAgain" }
     }
 
     private func report() throws {
@@ -113,7 +135,7 @@ private final class RevertRun {
         let window = shards.now.adding(seconds: -below(400))..<shards.now
         let work = ClientWork(client: client, from: window.lowerBound, to: window.upperBound)
         guard below(2) == 0 else { return reverts.append((try shards.startRevert(work), client, window)) }
-        try shards.finishJobs()
+        try runJobs(shards.finishJobs)
         let byUser = checks.values.map {
             $0.joined().count { $0.client == client && window.contains($0.at) && counts($0) }
         }
@@ -121,7 +143,7 @@ private final class RevertRun {
         #expect(dryRun.observations == byUser.reduce(0, +) && dryRun.users == byUser.count { $0 > 0 })
         let id = try shards.startRevert(work)
         reverts.append((id, client, window))
-        try shards.finishJobs()
+        try runJobs(shards.finishJobs)
         #expect(try shards.progress(of: id).counts == dryRun)
     }
 
@@ -142,7 +164,7 @@ private final class RevertRun {
     }
 
     func compare() throws {
-        try shards.finishJobs()
+        try runJobs(shards.finishJobs)
         var byVerdict: [Verdict: Int] = [:]
         var states: [TaskState?] = []
         for user in users {
