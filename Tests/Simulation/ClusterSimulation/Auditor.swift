@@ -65,6 +65,8 @@ final class Auditor {
     /// Every entry of the shard so far.
     func log(of shard: ShardID) -> [CommittedEntry] { (logs[shard] ?? []).map(\.entry) }
 
+    func lastIndex(of shard: ShardID) -> UInt64 { UInt64(logs[shard]?.count ?? 0) }
+
     /// Handles an entry that a replica has applied.
     private func observe(
         _ shard: ShardID, _ entry: CommittedEntry, _ batch: AppliedBatch, at node: String, _ now: Duration

@@ -27,6 +27,8 @@ package struct Scenario {
     package var crawls = false
     /// Whether datasets are added, replaced, exported, rechecked and deleted, next to the other work.
     package var hasDatasets = false
+    /// Whether datasets with terms meet orders, spot checks and reverts, next to the other work.
+    package var hasTerms: Bool = false
     /// Whether accounts change their names during a crawl, next to the other work.
     package var hasAccounts = false
     /// Whether a liar's lists are reverted and restored, next to the other work.
@@ -123,6 +125,8 @@ package struct RunCounters: Hashable, Sendable {
     package var abandonedUploads = 0
     /// Datasets and uploads that the catalog has dropped.
     package var droppedDatasets = 0
+    /// Steps after which the datasets were held to their terms, and the orders were looked for.
+    package var termSteps: Int = 0
     package var outreach = OutreachRecord.Tally()
 
     init() {}
@@ -340,6 +344,16 @@ extension Scenario {
     package static var inventions: Scenario {
         var scenario = Scenario.accounts
         (scenario.hasAccounts, scenario.hasInventions) = (false, true)
+        return scenario
+    }
+
+    /// The terms of datasets and the operator's orders. No clock jumps, because the model compares the times of answers.
+    package static var terms: Scenario {
+        var scenario = Scenario.accounts
+        (scenario.hasAccounts, scenario.hasTerms) = (false, true)
+        scenario.shards = 2
+        scenario.failures.clockJump = 0
+        scenario.failures.interval = 1_500...6_000
         return scenario
     }
 

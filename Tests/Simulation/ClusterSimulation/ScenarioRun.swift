@@ -19,6 +19,7 @@ final class ScenarioRun {
     private let volunteers: [Volunteer]
     private let crawl: SimulatedCrawl?
     private let datasets: SimulatedDatasets?
+    private let terms: SimulatedTerms?
     private let accounts: SimulatedAccounts?
     private let inventions: SimulatedInventions?
     private let outreach: SimulatedOutreach?
@@ -56,6 +57,7 @@ final class ScenarioRun {
         reader = Reader(caller: caller, userOperator: userOperator, findings: findings)
         crawl = scenario.crawls ? SimulatedCrawl(caller: caller, seed: seed) : nil
         datasets = scenario.hasDatasets ? SimulatedDatasets(caller: caller, cluster: cluster) : nil
+        terms = scenario.hasTerms ? SimulatedTerms(caller: caller, cluster: cluster, auditor: auditor) : nil
         inventions = scenario.hasInventions ? SimulatedInventions(caller: caller, cluster: cluster) : nil
         accounts = scenario.hasAccounts ? SimulatedAccounts(caller: caller, cluster: cluster, seed: seed) : nil
         outreach =
@@ -139,6 +141,7 @@ final class ScenarioRun {
         if scenario.vouches { startVouching(for: volunteers[1]) }
         crawl?.start(in: cluster)
         datasets?.start()
+        terms?.start()
         accounts?.start()
         try inventions?.start()
         outreach?.start()
@@ -190,6 +193,7 @@ final class ScenarioRun {
         try awaitBalance()
         try crawl?.finish(in: cluster, within: scenario.settling)
         try datasets?.finish(within: scenario.settling)
+        try terms?.finish(within: scenario.settling)
         try inventions?.finish(within: scenario.settling)
         try accounts?.finish(within: scenario.settling)
         try outreach?.finish(within: scenario.settling)

@@ -75,7 +75,7 @@ package final class Channels {
     }
 
     /// The number of the last event applied from `source`.
-    func taken(_ source: ShardID) -> UInt64 { channels[source]?.taken ?? 0 }
+    package func taken(_ source: ShardID) -> UInt64 { channels[source]?.taken ?? 0 }
 
     /// Undelivered events by target.
     package var heads: [OutboxHead] {
