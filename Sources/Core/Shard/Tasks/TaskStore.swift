@@ -97,8 +97,9 @@ final class TaskStore {
         var requests: TaskOrigin = []
         for task in findings.openTasks { requests.formUnion(try origin(of: task) ?? []) }
 
-        let isRestored = findings.decision?.reverts.isEmpty == false
-        if isRestored, let task = findings.decidingTask, try origin(of: task)?.contains(.orderAfterRevert) == true {
+        if findings.isDecisionBeforeRevert, let task = findings.decidingTask,
+            try origin(of: task)?.contains(.orderAfterRevert) == true
+        {
             requests.insert(.order)
         }
         return requests

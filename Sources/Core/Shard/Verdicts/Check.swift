@@ -10,6 +10,10 @@ struct Check {
 
     var wasEverReverted: Bool { tasks.contains { $0.observations.contains { !$0.reverts.isEmpty } } }
 
+    func hasRevert(since time: Timestamp) -> Bool {
+        tasks.contains { $0.observations.contains { $0.reverts.contains { $0.since >= time } } }
+    }
+
     /// Each verdict that the check has made, oldest first: the agreeing observations, with the deciding one last.
     func decisions(counting counts: (Observation) -> Bool = { _ in true }) -> [[Observation]] {
         var quorum = Quorum()

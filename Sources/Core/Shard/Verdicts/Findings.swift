@@ -14,6 +14,8 @@ struct Findings {
     private(set) var state: TaskState = .unmarked
     /// The last task of the check that made `decision`.
     private(set) var decidingTask: TaskKey?
+    /// Whether a result of that check was reverted after `decision`. An undo or an acceptance may have brought it back.
+    private(set) var isDecisionBeforeRevert: Bool = false
     /// The last task of each check that is newer than `decision`, or is not done yet.
     private(set) var openTasks: [TaskKey] = []
     /// Whether the latest verdict rests on one of two camps.
@@ -41,6 +43,7 @@ struct Findings {
                 if decision != nil { decidingTask = task }
                 if decision == nil || isLatest && state != .done { openTasks.append(task) }
             }
+            isDecisionBeforeRevert = decision.map { check.hasRevert(since: $0.at) } ?? false
             isLatest = false
             guard let decision, !replaced.isEmpty || !reader.isAtEnd else { continue }
             reader.goOn(after: decision, with: replaced)

@@ -18,6 +18,8 @@ struct TermsModel {
     }
 
     static let service: ServiceName = Question.dm.service(on: .bluesky)
+    /// To save time, older orders are looked for only at the end.
+    private static let recentOrders: Int = 12
 
     var datasets: [Dataset] = []
     var orders: [Order] = []
@@ -29,7 +31,9 @@ struct TermsModel {
     /// - Parameter isFinished: whether the volunteers have done all that they could get.
     func faults(in shard: any SimulatedShard, isFinished: Bool) throws -> [String] {
         try datasets.compactMap { try fault(of: $0, in: shard, isFinished: isFinished) }
-            + orders.compactMap { try fault(of: $0, in: shard, isFinished: isFinished) }
+            + orders.suffix(isFinished ? .max : Self.recentOrders).compactMap {
+                try fault(of: $0, in: shard, isFinished: isFinished)
+            }
     }
 
     // MARK: Datasets

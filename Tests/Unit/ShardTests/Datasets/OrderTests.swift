@@ -89,6 +89,17 @@ struct OrderTests {
         try expectLookUps(meanwhile == .check ? 0 : all, in: office)
     }
 
+    @Test("nor does it if only the first of two agreeing results was reverted")
+    func I26_recheckBeforeUndoOfConfirmedResult() throws {
+        let office = try Office(trust: .sampled)
+        try office.add()
+        for volunteer in [office.ann, office.bob] { try office.check(.nonDM, by: volunteer) }
+        let revert = try office.shards.revert(office.ann)
+        try office.recheckUsers()
+        try office.shards.undo(revert)
+        try expectLookUps(all, in: office)
+    }
+
     @Test("without a recheck, the undo carries out the first order")
     func undoAlone() throws {
         let office = try Office()
