@@ -46,13 +46,13 @@ def exchange_patiently(connection, method, path, body, headers):
 class Node:
     """It runs within a `with` statement. Its calls need --insecure-http."""
 
-    def __init__(self, data, *options, host="127.0.0.1"):
-        self.data, self.log = data, data.with_suffix(".log")
+    def __init__(self, data, *options, host="127.0.0.1", **variables):
+        self.data, self.log, self.environment = data, data.with_suffix(".log"), ENVIRONMENT | variables
         self.command = [built_program(), "start", "--data", data, "--http", f"{host}:0", "--peer", "127.0.0.1:0", *options]
 
     def __enter__(self):
         with self.log.open("w") as log:
-            self.process = subprocess.Popen(self.command, env=ENVIRONMENT, stdout=log, stderr=log)
+            self.process = subprocess.Popen(self.command, env=self.environment, stdout=log, stderr=log)
         try:
             wait_until(lambda: "serving" in self.log.read_text() or self.process.poll() is not None, "the node serves")
             assert self.process.poll() is None, self.log.read_text()

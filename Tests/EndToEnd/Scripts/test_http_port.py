@@ -57,11 +57,13 @@ class Warnings(unittest.TestCase):
 
     def test_proxy_without_clients(self):
         def register(client, name, **headers):
-            body = json.dumps({"screenName": name, "secret": SECRET})
+            invite = node.call("POST", "/v1/invites", {"uses": 1, "expiresInSeconds": 600})["invite"]
+            body = json.dumps({"screenName": name, "secret": SECRET, "invite": invite})
             answer, _ = node.exchange("PUT", f"/v1/clients/{client}", body, {"Content-Type": "application/json", **headers})
             self.assertEqual(answer.status, 201)
 
-        with Node(self.data, "--shards", "1", "--insecure-http", "--public-url", "https://dm.example", "--trusted-proxy", "127.0.0.1") as node:
+        behind_proxy = ["--insecure-http", "--public-url", "https://dm.example", "--trusted-proxy", "127.0.0.1"]
+        with Node(self.data, "--shards", "1", *behind_proxy, DMCHECK_PLAYGROUND="false") as node:
             register(1, "organiser")
             self.assertNotIn("proxy", self.said("invite", "create"))
 
@@ -69,7 +71,6 @@ class Warnings(unittest.TestCase):
             self.assertIn(NGINX_LINE, self.said("invite", "create"))
             wait_until(lambda: NGINX_LINE in self.said("node", "list") and NGINX_LINE in node.log.read_text(), "the node warns")
 
-            node.call("PUT", "/v1/services/dmcheck", {"trust": "sampled"})
             node.call("PUT", "/v1/datasets/people", "handle\n@someone\n")
             (lease,) = node.call("POST", "/v1/leases", {"waitSeconds": 20}, f"2.{SECRET}")["leases"]
             node.call("POST", f"/v1/leases/{lease['id']}/results", {"results": [{"screenName": "someone", "verdict": "dm"}]}, f"2.{SECRET}")
