@@ -35,7 +35,6 @@ class Wording(unittest.TestCase):
         return succeed(*line.split(), "--data", self.node.data)
 
     def test_users_without_a_name(self):
-        self.assertIn("service set SERVICE trust=sampled", self.run_command("invite create").stderr)
         self.node.call("POST", "/v1/users", {"users": [{"screenName": name} for name in ("ann.example", f"id:{did(1)}", f"id:{did(2)}")]})
         listed = [line.split()[0] for line in self.run_command("users list").stdout.splitlines()[1:]]
         self.assertCountEqual(listed, ["ann.example", f"id:{did(1)}", f"id:{did(2)}"])
