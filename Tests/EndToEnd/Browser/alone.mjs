@@ -8,7 +8,6 @@ import { binary, bluesky, checkLayout, folder, freePorts, openBrowser, run, step
 
 const hostile = "</script><img src=x onerror=alert(1)>";
 const [http, peer] = await freePorts(2);
-const base = `http://127.0.0.1:${http}`;
 const options = ["--data", `${folder}/data`, "--http", `127.0.0.1:${http}`, "--peer", `127.0.0.1:${peer}`, "--shards", "2"];
 run("node", binary, ["start", "--open", ...options], { BROWSER: "true" });
 
@@ -185,18 +184,6 @@ await colleague.click("form button");
 await colleague.shows("main", /A pack/);
 await tab.shows("#organisers", /ben/);
 await checkLayout(tab, "duties");
-
-step("withdrawing an invite offers to require invites");
-await tab.evaluate(`import("/assets/api.js").then(({ call }) => call("PATCH", "/v1/settings", { body: { enrollment: "open" } }))`);
-const friends = await browser.open(`${base}/dashboard/clients`);
-await friends.fill("#asker", "The Daily Example");
-await friends.click("#invite-form button");
-await friends.click("[data-action=withdraw]");
-await friends.shows("dialog", /Require an invite/);
-await friends.click("dialog button");
-await until("invites are required", () =>
-  friends.evaluate("fetch('/v1/settings').then(answer => answer.json()).then(found => found.enrollment === 'invite')"),
-);
 
 step("check writes the same picture into a file that needs no network");
 const check = run("check", binary, ["check", `${folder}/corrected.csv`, "--ask", "dm,followings", "--graph", `${folder}/follows.html`]);

@@ -47,6 +47,15 @@ await tab.go(`${base}/`);
 await tab.shows("#crawl-followings-bluesky", /Stop/);
 assert.ok((await tab.evaluate("document.querySelector('#crawl-followings-bluesky button').getBoundingClientRect().right")) <= 390);
 
+step("withdrawing an invite in a playground offers to require invites");
+await tab.go(`${base}/dashboard/clients`);
+await tab.fill("#asker", "The Daily Example");
+await tab.click("#invite-form button");
+await tab.click("[data-action=withdraw]");
+await tab.shows("dialog", /Require an invite/);
+await tab.click("dialog button");
+await until("invites are required", async () => (await call("GET", "settings")).enrollment === "invite");
+
 step("the console says that the browser is too old");
 await (await browser.open(`${base}/signin`, "delete Array.prototype.toSorted")).shows("body", /^This browser is too old/);
 await browser.close();

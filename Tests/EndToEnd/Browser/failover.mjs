@@ -28,7 +28,7 @@ async function call(method, path, body) {
 }
 
 step("three nodes start");
-const nodes = [await startNode(0, "--shards", "1")];
+const nodes = [await startNode(0, "--playground", "--shards", "1")];
 writeFileSync(`${folder}/join`, execFileSync(binary, ["join-token", "create", "--uses", "2", "--data", `${folder}/n0`]), { mode: 0o600 });
 for (const index of [1, 2]) nodes.push(await startNode(index, "--join", `127.0.0.1:${ports[3]}`, "--join-token-file", `${folder}/join`));
 await until("all nodes vote", async () => {

@@ -10,17 +10,19 @@ const [http, peer] = (await freePorts(2)).map(port => `127.0.0.1:${port}`);
 const data = ["--data", `${folder}/data`];
 /** @param {...string} words @returns {any} */
 const command = (...words) => JSON.parse(execFileSync(binary, [...words, ...data, "--json"], { encoding: "utf8" }));
-run("node", binary, ["start", ...data, "--shards", "1", "--http", http, "--peer", peer, "--insecure-http"]);
+run("node", binary, ["start", "--playground", ...data, "--shards", "1", "--http", http, "--peer", peer, "--insecure-http"]);
 await until("the node is ready", async () => (await fetch(`http://${http}/readyz`)).ok);
 writeFileSync(`${folder}/people.csv`, "handle\nann\nbo\nann\n");
 command("dataset", "add", `${folder}/people.csv`);
 
 step("the demo checker answers a list");
-run("volunteer", binary, ["work", "--url", `http://${http}`, "--profile", `${folder}/profile.json`, "--speed", "1000"]);
+const checker = ["--checker", "builtin:demo", "--speed", "1000"];
+run("volunteer", binary, ["work", "--url", `http://${http}`, "--profile", `${folder}/profile.json`, ...checker]);
 const browser = openBrowser();
 const tab = await browser.open(`http://${http}/dashboard/datasets/people`);
 await signIn(tab, readFileSync(`${folder}/data/operator.token`, "utf8").trim());
 await tab.shows("#made-up", /^3 rows have made-up answers\./);
+await tab.shows(".title", /playground/);
 const [{ id }] = command("client", "list").items;
 await tab.shows(`#made-up a[href='/dashboard/clients/${id}']`, /volunteer’s page/);
 await checkLayout(tab, "made-up");

@@ -57,7 +57,7 @@ async function call(method, path, json, token) {
 }
 
 async function startNode() {
-  const started = dmcheck("start", "--data", `${folder}/data`, "--http", http, "--peer", peer, "--shards", "2");
+  const started = dmcheck("start", "--playground", "--data", `${folder}/data`, "--http", http, "--peer", peer, "--shards", "2");
   await until("the node is ready", () => call("GET", "/readyz"));
   return started;
 }

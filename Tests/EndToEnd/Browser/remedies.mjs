@@ -10,7 +10,7 @@ import { writeWorkbook } from "./workbook.mjs";
 const [http, peer] = await freePorts(2);
 const base = `http://127.0.0.1:${http}`;
 const addresses = ["--http", `127.0.0.1:${http}`, "--peer", `127.0.0.1:${peer}`, "--insecure-http"];
-run("node", binary, ["start", "--data", `${folder}/data`, "--shards", "1", ...addresses]);
+run("node", binary, ["start", "--playground", "--data", `${folder}/data`, "--shards", "1", ...addresses]);
 await until("the node is ready", async () => (await fetch(`${base}/readyz`)).ok);
 const operator = readFileSync(`${folder}/data/operator.token`, "utf8").trim();
 

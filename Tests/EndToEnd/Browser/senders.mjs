@@ -30,7 +30,7 @@ const renamed = written.find(({ isShown, isFollower }) => isShown && !isFollower
 await steer(`set?actor=${renamed.accountID}&handle=p0.example`);
 const file = `account,did,team\n${written.map(({ handle, accountID }, index) => `${handle},${accountID},Team ${index % 2}`).join("\n")}`;
 await call("PUT", "datasets/people?from=me.example,friend.example", file);
-await call("PATCH", "settings", { publicPage: true, enrollment: "open" });
+await call("PATCH", "settings", { publicPage: true });
 const recorder = `window.heard = [];
   const realFetch = fetch;
   fetch = (address, options) => realFetch(address, options).then(async answer => (heard.push(address, await answer.clone().text()), answer));`;

@@ -14,12 +14,12 @@ export const idOf = name =>
     .replace(/\d/g, digit => "abcdefghij"[digit])
     .padStart(24, "z")}`;
 
-/** Starts a node with a dataset whose people all accept messages. `check(closed)` checks them again. */
+/** Starts a playground with a dataset whose people all accept messages. `check(closed)` checks them again. */
 export async function startCampaign() {
   const [http, peer] = await freePorts(2);
   const base = `http://127.0.0.1:${http}`;
   const addresses = ["--http", `127.0.0.1:${http}`, "--peer", `127.0.0.1:${peer}`, "--insecure-http"];
-  run("node", binary, ["start", "--data", `${folder}/data`, "--shards", "1", ...addresses]);
+  run("node", binary, ["start", "--playground", "--data", `${folder}/data`, "--shards", "1", ...addresses]);
   await until("the node is ready", async () => (await fetch(`${base}/readyz`)).ok);
   const token = readFileSync(`${folder}/data/operator.token`, "utf8").trim();
 

@@ -1,4 +1,4 @@
-// One node that checks nothing by itself, the random world of Tests/Tools/StandIns/world.py, and an organiser's browser.
+// A playground that checks nothing by itself, the random world of Tests/Tools/StandIns/world.py, and an organiser's browser.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -15,7 +15,9 @@ export async function startWorld(seed, people) {
   const base = `http://127.0.0.1:${http}`;
   run("world", "python3", [fileURLToPath(new URL("../../Tools/StandIns/world.py", import.meta.url)), port, seed, people]);
   const addresses = ["--http", `127.0.0.1:${http}`, "--peer", `127.0.0.1:${peer}`, "--insecure-http"];
-  run("node", binary, ["start", "--data", `${folder}/data`, "--shards", "2", ...addresses], { DMCHECK_BLUESKY_URL: platform });
+  run("node", binary, ["start", "--playground", "--data", `${folder}/data`, "--shards", "2", ...addresses], {
+    DMCHECK_BLUESKY_URL: platform,
+  });
   const browser = openBrowser();
   const steer = async path => (await fetch(`${platform}/${path}`, { method: "POST" })).json();
   await until("the world is there", () => steer("log"));
