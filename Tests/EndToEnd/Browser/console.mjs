@@ -1,4 +1,4 @@
-// An organiser's whole way in a real browser, against three nodes. Scripts/test-browser runs this.
+// An organiser's whole way in a real browser, against three nodes with the default settings. Scripts/test-browser runs this.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -25,7 +25,9 @@ async function startNode(index, ...options) {
 step("three nodes start");
 const nodes = [await startNode(0, "--shards", "4")];
 writeFileSync(`${folder}/join`, command("join-token", "create", "--uses", "2"), { mode: 0o600 });
-for (const index of [1, 2]) nodes.push(await startNode(index, "--join", `127.0.0.1:${ports[3]}`, "--join-token-file", `${folder}/join`));
+const joining = ["--join", `127.0.0.1:${ports[3]}`, "--join-token-file", `${folder}/join`];
+// The last node will be killed. If it confirmed too, the journey would wait a minute for its leases to expire.
+nodes.push(await startNode(1, ...joining), await startNode(2, ...joining, "--no-work"));
 const token = readFileSync(`${folder}/n0/operator.token`, "utf8").trim();
 
 bluesky.add(420, 41);
@@ -77,7 +79,7 @@ step("the organiser says who asks, and makes a link");
 const volunteers = await browser.open(`${bases[1]}/dashboard/clients`);
 await volunteers.fill("#public-title", "Open Parliament <b>asks</b>");
 await volunteers.fill("#public-about", "We want to write to our members.\nThank you!");
-await volunteers.click("#by-invite");
+assert.ok(await volunteers.evaluate("document.querySelector('#by-invite').checked"));
 await volunteers.click("#rules-form button");
 await volunteers.shows("#saved", /Saved/);
 await tab.click("#tab-friends");
@@ -110,7 +112,8 @@ const terminal = run("work", binary, ["work", link, "--display-name", "Carla at 
 await checkLayout(tab, "dataset-running");
 await untilDone(tab);
 assert.equal(await tab.evaluate("document.activeElement.id"), "search");
-await anna.shows("#totals", new RegExp(`about ${people.length} accounts`));
+await anna.shows("#totals", new RegExp(`about ${Math.ceil(people.length / 100) * 100} accounts`));
+await anna.shows("#outdated", /^These figures are rounded/);
 terminal.kill();
 await until("the terminal sums up", () => /thank you for .* of work[\s\S]*users checked/.test(readFileSync(`${folder}/work.log`, "utf8")));
 
@@ -168,7 +171,8 @@ await late.shows("#status", /need a valid invite/);
 const again = await browser.open(`${bases[0]}/volunteer`);
 await until("the name is remembered", async () => (await again.evaluate("document.querySelector('#name').value")) === "Anna Müller");
 await again.click("#button");
-await again.shows("#status", /No Bluesky accounts are left/);
+// The public figures say whether accounts are left, and spot checks delay them.
+await again.shows("#status", /^No accounts are free|^No Bluesky accounts are left/);
 await again.close();
 
 step("a volunteer is vouched for, another is quarantined and reverted after a preview");
@@ -217,6 +221,51 @@ await numbers.shows("#rows", /1234567890123456789\s+1\.50\s+" 7/);
 await numbers.close();
 await fetchPatiently(`${bases[0]}/v1/datasets/numbers`, { ...upload, method: "DELETE" });
 
+step("nobody confirms the answers of a lone friend on X");
+async function call(method, path, body, bearer = token) {
+  const headers = { authorization: `Bearer ${bearer}`, "content-type": "application/json" };
+  const answer = await fetchPatiently(`${bases[0]}/v1/${path}`, { method, headers, body: JSON.stringify(body) });
+  assert.ok(answer.ok, `${method} ${path} answers ${answer.status}`);
+  return answer.json();
+}
+const secret = "s".repeat(43);
+const { invite } = await call("POST", "invites", { uses: 1, expiresInSeconds: 600 });
+await call("PUT", "clients/7", { screenName: "dora", secret, invite }, invite);
+await call("PUT", "datasets/friends", [{ handle: "@ann" }, { handle: "@bo" }, { handle: "@cy" }]);
+const answers = async () => (await call("GET", "datasets/friends/rows")).items.map(({ verdict, flags }) => `${verdict} ${flags ?? ""}`);
+await until("she has answered all", async () => {
+  for (const { id, users } of (await call("POST", "leases", { service: "dmcheck", waitSeconds: 1 }, `7.${secret}`)).leases) {
+    await call("POST", `leases/${id}/results`, { results: users.map(({ screenName }) => ({ screenName, verdict: "dm" })) }, `7.${secret}`);
+  }
+  return (await answers()).every(answer => answer === "dm unconfirmed");
+});
+
+step("without a token, only the Cluster page is open, and it names nobody");
+const stranger = await browser.open(`${bases[0]}/dashboard/cluster`, "", true);
+await stranger.shows("main", /\sdmcheck\s/);
+const clients = (await call("GET", "clients")).items.filter(({ id }) => id !== "7").map(({ id }) => id);
+const names = ["dora", "client 7", "Anna", "Carla", "parliament", "friends", "user\\d", "playground", ...clients];
+assert.doesNotMatch(await stranger.evaluate("document.documentElement.outerHTML"), new RegExp(names.join("|"), "i"));
+await stranger.click("nav a");
+await stranger.shows("h1", /^Sign in$/);
+for (const page of ["datasets/friends", "do-not-contact", "duties", "users", "users/ann", "clients", "clients/7"]) {
+  assert.equal((await fetch(`${bases[0]}/dashboard/${page}`)).status, 401, page);
+}
+await stranger.close();
+
+step("the organiser reads why the answers wait, and vouches for her friend");
+const lone = await browser.open(`${bases[0]}/dashboard/datasets/friends`);
+await lone.shows("#unconfirmed-x", /^3 accounts on X wait for a second volunteer.*If you trust “dora”.*client vouch 7\b/);
+await checkLayout(lone, "unconfirmed");
+await lone.click('#unconfirmed-x [aria-label="Vouch: dora"]');
+await lone.click("dialog button");
+await untilDone(lone);
+await lone.shows("#sentence", /^3 of 3 accept/);
+assert.deepEqual(await answers(), ["dm ", "dm ", "dm "]);
+assert.deepEqual((await call("GET", "clients/7")).statistics.usersByVerdict, { dm: 3 });
+await lone.close();
+await fetchPatiently(`${bases[0]}/v1/datasets/friends`, { ...upload, method: "DELETE" });
+
 step("another site cannot use the session");
 const site = await listen(createServer((_, response) => response.end("<title>Another site</title>")));
 const other = await browser.open(`http://127.0.0.1:${site}/`);
@@ -240,7 +289,7 @@ await (await browser.open(door, "", true)).shows("nav", /Sign out/);
 await (await browser.open(door.replace(bases[0], bases[1]), "", true)).shows("main", /used already/);
 await tab.click("[data-action=leave]");
 await tab.shows("h1", /Sign in/);
-await volunteers.shows("main", /Sign in to invite/);
+await volunteers.shows("h1", /Sign in/);
 assert.deepEqual(browser.errors, []);
 
 await browser.close();

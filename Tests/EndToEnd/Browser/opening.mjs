@@ -23,7 +23,8 @@ step("some rows get made-up answers, so that a notice will appear above the tabl
 const lines = Array.from({ length: rows }, (_, index) => `Person ${index},user${index}.example.com,did:plc:u${index},Town ${index % 7}`);
 await call("PUT", "/v1/datasets/large", `Name,Handle,DID,Town\n${lines.join("\n")}`);
 const secret = "s".repeat(43);
-await call("PUT", "/v1/clients/7", { screenName: "demo", secret });
+const { invite } = await call("POST", "/v1/invites", { uses: 1, expiresInSeconds: 600, vouch: true });
+await call("PUT", "/v1/clients/7", { screenName: "demo", secret, invite });
 const { leases } = await call("POST", "/v1/leases", { service: "dmcheck-bluesky", waitSeconds: 20 }, `7.${secret}`);
 const results = leases[0].users.map(({ screenName }) => ({ screenName, verdict: "dm", flags: ["demo"] }));
 await call("POST", `/v1/leases/${leases[0].id}/results`, { results }, `7.${secret}`);

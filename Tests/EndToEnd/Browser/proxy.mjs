@@ -93,15 +93,17 @@ const operator = { authorization: `Bearer ${token}`, "content-type": "applicatio
 const { items } = JSON.parse((await send(`${base}/v1/clients`, root, { headers: operator })).body);
 assert.deepEqual(
   items.filter(client => client.screenName !== "organiser").map(client => client.statistics.bucketsAssigned > 0),
-  [true, true],
+  [true, true, true],
+  "the tab, the terminal and the node, which confirms",
 );
 
 step("the node sees each caller's own address, whatever the caller claims");
 await send(`${base}/v1/settings`, root, { method: "PATCH", headers: operator, json: { registrationsPerMinutePerSource: 1 } });
+const [, invite] = /invite=([\w-]+)/.exec(link);
 const statuses = [];
 for (const [id, localAddress] of ["127.1.0.1", "127.1.0.1", "127.2.0.1"].entries()) {
   const headers = { "content-type": "application/json", "x-forwarded-for": `198.51.100.${id}` };
-  const json = { screenName: "caller", secret: "s".repeat(43) };
+  const json = { screenName: "caller", secret: "s".repeat(43), invite };
   statuses.push((await send(`${base}/v1/clients/${id + 1}`, root, { method: "PUT", localAddress, headers, json })).status);
 }
 assert.deepEqual(statuses, [201, 429, 201]);

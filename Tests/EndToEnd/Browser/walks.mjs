@@ -1,6 +1,8 @@
-// The way of a volunteer and that of an organiser, for any browser. The journeys oldest, firefox and webkit run this.
+// The ways of a volunteer and of an organiser, with the default settings, for any browser.
+// The journeys oldest, firefox and webkit run this.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
 import { fetchPatiently } from "./retries.mjs";
@@ -9,7 +11,10 @@ import { binary, bluesky, folder, freePorts, run, signIn, step, takePart, untilD
 const service = "dmcheck-bluesky";
 const [http, peer] = (await freePorts(2)).map(port => `127.0.0.1:${port}`);
 const base = `http://${http}`;
-run("node", binary, ["start", "--data", `${folder}/data`, "--shards", "1", "--http", http, "--peer", peer, "--insecure-http"]);
+const startNode = () =>
+  run("node", binary, ["start", "--data", `${folder}/data`, "--shards", "1", "--http", http, "--peer", peer, "--insecure-http"]);
+const untilReady = () => until("the node is ready", async () => (await fetch(`${base}/readyz`)).ok);
+const firstNode = startNode();
 const token = () => readFileSync(`${folder}/data/operator.token`, "utf8").trim();
 
 async function call(method, path, body) {
@@ -21,7 +26,8 @@ async function call(method, path, body) {
 }
 const get = async path => JSON.parse(await call("GET", path));
 const lines = async path => (await call("GET", path)).trim().split("\n").map(JSON.parse);
-const statistics = async () => (await get("clients")).items[0].statistics;
+const statistics = async (name = "Zoë") =>
+  (await get("clients")).items.find(client => (client.displayName ?? client.screenName) === name).statistics;
 
 /** Adds accounts, and waits until a tab asks for them. Bluesky answers only when the returned function is called. */
 async function addAndHold(count) {
@@ -33,7 +39,7 @@ async function addAndHold(count) {
 
 async function volunteer(browser, close) {
   step("a volunteer opens her invitation, and starts");
-  await call("PATCH", "settings", { publicPage: true, enrollment: "invite" });
+  await call("PATCH", "settings", { publicPage: true });
   await until("the page is served", async () => (await fetch(`${base}/volunteer`)).ok);
   const { link } = JSON.parse(await call("POST", "invites", { uses: 1, expiresInSeconds: 3600 }));
   const tab = await takePart(await browser.open(link), "Zoë");
@@ -47,9 +53,13 @@ async function volunteer(browser, close) {
   await tab.shows("#status", /^Finishing/);
   release();
   await tab.shows("#status", /^Stopped/);
-  assert.equal((await get(`counts?service=${service}`)).leased, 0);
+  assert.equal((await statistics()).bucketsHeld, 0);
   await tab.click("#button");
   await tab.shows("#checked", /^250$/);
+
+  step("the node confirms her results");
+  await until("all are done", async () => (await get(`counts?service=${service}`)).done === 250);
+  assert.ok((await statistics("dmcheck_node")).bucketsDone > 0);
   const found = new Map((await lines(`export?service=${service}`)).map(row => [row.screenName, row.verdict]));
   assert.deepEqual(found, new Map(bluesky.accounts.map(({ name, verdict }) => [name, verdict])));
 
@@ -64,8 +74,14 @@ async function volunteer(browser, close) {
   release();
 
   step("she is thanked");
+  // With spot checks, a node keeps the public figures for minutes. A restarted one reads them anew.
+  firstNode.kill("SIGKILL");
+  await once(firstNode, "exit");
+  startNode();
+  await untilReady();
   const thanks = await browser.open(`${base}/thanks`);
   await thanks.shows("#volunteers", /Zoë\s+you/);
+  await thanks.shows("#outdated", /^These figures are rounded/);
   assert.match(await thanks.evaluate("document.querySelector('#curve').getAttribute('aria-label')"), /^A curve/);
   return thanks;
 }
@@ -112,6 +128,6 @@ async function organiser(tab) {
 }
 
 export async function walk(browser, close = tab => tab.close()) {
-  await until("the node is ready", async () => (await fetch(`${base}/readyz`)).ok);
+  await untilReady();
   await organiser(await volunteer(browser, close));
 }
