@@ -81,6 +81,17 @@ for (const isStopped of [false, true]) {
   });
 }
 
+test("closing just after a reload gives back the leases of the page before", async () => {
+  const { world, page } = await busyTab();
+  // The node registers the new page at once, but its answer is slow.
+  world.fault = ({ method }) => (method === "PUT" ? { status: 200, body: {}, isApplied: true, seconds: 2 } : undefined);
+  const next = page.reload();
+  await world.clock.run(1);
+  next.close();
+  await world.clock.run(0.1);
+  assert.deepEqual(world.node.heldBy(), []);
+});
+
 test("closing also gives back a lease whose grant is on its way", async () => {
   const { world, page } = await idleTab();
   world.add(verdicts, 10, 10);
