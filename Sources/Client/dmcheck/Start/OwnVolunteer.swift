@@ -26,6 +26,8 @@ struct OwnVolunteer: Sendable {
     private static let pollInterval: Duration = .milliseconds(200)
     /// The pause after a failure doubles from the first to the longest.
     private static let pauses: ClosedRange<Duration> = .seconds(1)...(.seconds(15))
+    /// So long after the last work, an outage is no longer reported, and the next job begins with a new try.
+    private static let outageMemory: Duration = .seconds(120)
 
     private let scope: Scope
     private let node: OwnNode
@@ -54,7 +56,8 @@ struct OwnVolunteer: Sendable {
     func work(with access: VolunteerAccess) async {
         do {
             try await dismissPredecessors(with: access)
-            guard scope == .allWork || scope == .confirmations && !access.isPlayground else { return }
+            guard scope == .allWork || !access.isPlayground else { return }
+            while scope == .nothing { try await standAside(with: access) }
             while true {
                 while scope == .confirmations, await !access.hasSampledWork(on: Self.platform) {
                     try await Task.sleep(for: Self.pollInterval)
@@ -80,9 +83,19 @@ struct OwnVolunteer: Sendable {
         while (try? await access.dismiss(id)) == nil { try await Task.sleep(for: Self.pauses.lowerBound) }
     }
 
+    /// Lets some time pass in which this node confirms nothing. Newcomers must then not wait for one that has died.
+    private func standAside(for pause: Duration = Self.pauses.upperBound, with access: VolunteerAccess) async throws {
+        try await Task.sleep(for: pause)
+        if await access.hasUnconfirmedResults(on: Self.platform) { try? await access.dismissConfirmersOfAbsentNodes() }
+    }
+
     private func workUntilFailure(with access: VolunteerAccess) async {
         do {
             let profile: Profile = try profile(with: access)
+            // Its new secret would end the quarantine.
+            while scope == .confirmations, try await access.isQuarantined(profile.id) {
+                try await standAside(with: access)
+            }
             try await access.enrol(
                 profile.id, named: profile.screenName, secret: profile.secret, hasNewSecret: scope == .confirmations)
             let outcome: VolunteerOutcome = try await run(as: profile)
@@ -98,19 +111,23 @@ struct OwnVolunteer: Sendable {
         }
     }
 
-    /// Returns when Bluesky answers. After the first try, it is asked only while there is something to do there.
+    /// Returns when Bluesky answers, or its work has ended. After the first try, it is asked only while there is something
+    /// to do there.
     private func waitForBluesky(with access: VolunteerAccess) async throws {
+        defer { access.noteObstacle(nil) }
         var pause: Duration = Self.pauses.lowerBound
+        var lastWork: ContinuousClock.Instant = .now
         try await Task.sleep(for: pause)
         while let cause = await obstacle() {
             access.noteObstacle(cause)
             repeat {
                 pause = min(pause * 2, Self.pauses.upperBound)
-                try await Task.sleep(for: pause)
+                try await standAside(for: pause, with: access)
                 if scope == .allWork { break }
+                if await access.hasSampledWork(on: Self.platform) { lastWork = .now }
+                if lastWork.duration(to: .now) > Self.outageMemory { return }
             } while await !access.hasUnconfirmedResults(on: Self.platform)
         }
-        access.noteObstacle(nil)
     }
 
     private func obstacle() async -> String? {
@@ -163,7 +180,11 @@ struct OwnVolunteer: Sendable {
                 save: { saved?.save($0) ?? true }
             ) { notice, _ in
                 if notice.isWarning { logger.warning("the node's volunteer: \(notice)") }
-                if case .waiting(.window, _) = notice { logger.info("the node's volunteer: \(notice)") }
+                if case .waiting(.window, _) = notice {
+                    logger.info("the node's volunteer: \(notice)")
+                    // Newcomers would wait as long as the rate limit lasts.
+                    if scope == .confirmations { stop.yield() }
+                }
                 if case .reported = notice { failures.store(0, ordering: .relaxed) }
                 guard case .checkerFailed = notice else { return }
                 if failures.add(1, ordering: .relaxed).newValue == failuresBeforeLeaving { stop.yield() }

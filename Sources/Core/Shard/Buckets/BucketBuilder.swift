@@ -40,6 +40,18 @@ struct BucketBuilder {
         try store.readyChanged(&source)
     }
 
+    /// The same with users that are drawn at random, so that no client knows which of its results are compared.
+    mutating func sample(_ count: Int, from first: TaskKey) throws {
+        guard store.context.version.includes(.safeDefaults) else { return try take(count, from: first) }
+        guard var source = try store.table.bucket(at: first) else { return }
+        var waiting: [Int] = source.outcomes.indices.filter { source[$0].isWaiting }
+        for index in waiting.indices.prefix(count) {
+            waiting.swapAt(index, index + store.context.draw(first.number + index, below: waiting.count - index))
+        }
+        try move(waiting.prefix(count).sorted(), from: &source)
+        try store.readyChanged(&source)
+    }
+
     /// Stores the bucket as a ready one.
     func finish() throws -> Bucket {
         store.tasks.queues[bucket.queue].formed = bucket.end.number

@@ -152,8 +152,10 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
         let due: Timestamp = context.now.adding(seconds: crew.hasRoot ? -Limits.confirmationSeconds : 1)
         var shares: [UnconfirmedShare] = []
         for entry in Lane.allCases.flatMap({ entries(of: service, lane: $0) }) where entry.epoch <= due.milliseconds {
-            for voter in trust.confirmations.voters[entry.first]?.all ?? [] {
-                guard voter.network != nil, !crew.quarantined.contains(voter.client) else { continue }
+            // In a dispute, the client with the most results may well be the liar.
+            guard let voters = trust.confirmations.voters[entry.first], !voters.isDisputed else { continue }
+            for voter in voters.all where voter.network != nil {
+                guard !crew.quarantined.contains(voter.client), !crew.vouched.contains(voter.client) else { continue }
                 shares.append(UnconfirmedShare(client: voter.client, service: service, users: entry.waiting))
             }
         }

@@ -165,11 +165,10 @@ extension NodeConfiguration {
 
     /// A playground keeps its settings in its folder and its backups, also without the option.
     func refuseToPublish(_ registry: Registry) throws(StartError) {
-        guard registry.isPlayground, registry.settings.enrollment == .open, let publicOption else { return }
+        guard registry.isPlayground, let publicOption else { return }
         throw StartError(
-            "this cluster is a playground, where anybody may register, so \(publicOption) is refused",
-            remedy: "found a new cluster in another folder, or first start this one on loopback and run "
-                + "dmcheck settings set enrollment=invite")
+            "this cluster is a playground, which lacks the protections against strangers, so \(publicOption) is refused",
+            remedy: "found a new cluster in another folder, and add your exported datasets to it")
     }
 
     func outOfReach(from member: String) -> StartError {

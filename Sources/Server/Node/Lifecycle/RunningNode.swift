@@ -199,7 +199,8 @@ package final class RunningNode: Sendable {
         return RunningNode(
             http: HostPort(host: configuration.http.host, port: port),
             datasets: services.environment.datasets(for: .node),
-            volunteerAccess: VolunteerAccess(node: found.node, environment: services.environment), socket: socket,
+            volunteerAccess: VolunteerAccess(
+                node: found.node, clusterKey: found.keys.tombstone, environment: services.environment), socket: socket,
             host: services.host, group: group, serving: serving
         )
     }

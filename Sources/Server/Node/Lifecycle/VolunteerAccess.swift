@@ -1,4 +1,6 @@
+import Coding
 import Coordinator
+import Cryptography
 import Datasets
 import HashRing
 import Routes
@@ -11,10 +13,12 @@ package struct VolunteerAccess: Sendable {
     private static let smallestID: UInt64 = 100_000_000_000_000_000
 
     private let node: NodeID
+    private let clusterKey: [UInt8]
     private let environment: HTTPEnvironment
 
-    init(node: NodeID, environment: HTTPEnvironment) {
+    init(node: NodeID, clusterKey: [UInt8], environment: HTTPEnvironment) {
         self.node = node
+        self.clusterKey = clusterKey
         self.environment = environment
     }
 
@@ -24,8 +28,13 @@ package struct VolunteerAccess: Sendable {
     package var isPlayground: Bool { environment.registry()?.isPlayground == true }
 
     /// The id of the client that confirms for this node. It is the same at every start.
-    package var confirmerID: String {
-        String(Self.smallestID + UInt64(truncatingIfNeeded: node.rawValue) % (9 * Self.smallestID))
+    package var confirmerID: String { confirmerID(of: node) }
+
+    /// No stranger can work it out. Between its reset and its registration, anybody could claim it.
+    private func confirmerID(of node: NodeID) -> String {
+        let digest: [UInt8] = SHA256.hash(Array("confirmer".utf8) + node.encoded() + clusterKey)
+        let number: UInt64 = digest.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        return String(Self.smallestID + number % (9 * Self.smallestID))
     }
 
     /// Whether a service with spot checks has work that the platform's checker can do. It asks no other node.
@@ -47,7 +56,18 @@ package struct VolunteerAccess: Sendable {
         }
     }
 
-    /// Registers a client without an invite, and vouches for it.
+    /// Whether an operator, or its own faults, have put the client into quarantine. That outlasts unregistering.
+    package func isQuarantined(_ id: String) async throws -> Bool {
+        guard let client = ClientID(id) else { return false }
+        do {
+            let record: ClientRecord = try await patient.run(ClientCall(client: client))
+            return record.state == .quarantined || record.state == .unregistered && record.reason != nil
+        } catch Refusal.notFound {
+            return false
+        }
+    }
+
+    /// Registers a client without an invite, and vouches for it, unless an operator has ended that.
     ///
     /// - Parameter hasNewSecret: whether the id may be known with another secret.
     package func enrol(_ id: String, named name: String, secret: String, hasNewSecret: Bool) async throws {
@@ -56,7 +76,7 @@ package struct VolunteerAccess: Sendable {
         }
         if hasNewSecret { try await runIfKnown(ResetCall(client: client)) }
         let registration = Registration(screenName: name, secret: hash, capability: nil, invited: true)
-        for command in [Command.register(client, registration), .vouch(client, .given)] {
+        for command in [Command.register(client, registration), .vouch(client, .invited)] {
             try await patient.run(CommandCall(command, to: .client(client)))
         }
     }
@@ -64,6 +84,13 @@ package struct VolunteerAccess: Sendable {
     /// Unregisters a client. That ends its leases, and nobody waits for its confirmations any more.
     package func dismiss(_ id: String) async throws {
         if let client = ClientID(id) { try await runIfKnown(UnregisterCall(client: client)) }
+    }
+
+    /// A node that is down or removed cannot say that it confirms no more.
+    package func dismissConfirmersOfAbsentNodes() async throws {
+        let members: [ClusterView.Member] = try await environment.performer.run(ClusterCall(), for: .node).members
+        let absent: [NodeID] = members.filter { $0.health == .dead }.map(\.id) + (environment.registry()?.removed ?? [])
+        for node in absent { try await dismiss(confirmerID(of: node)) }
     }
 
     /// Lets the status say why the volunteer cannot reach its platform; `nil` once it can.

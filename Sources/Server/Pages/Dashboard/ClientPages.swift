@@ -195,8 +195,7 @@ struct ClientPages {
             let agreement: Agreement =
                 client.reliability.map { Agreement(compared: $0.compared, agreed: $0.agreed) } ?? Agreement()
             // Anybody can choose any name, so the number tells namesakes apart.
-            let isNode: Bool = client.vouched == true && client.screenName == Wording.confirmingNode
-            let subtitle: String = isNode ? "a node that confirms" : client.id
+            let subtitle: String = client.isConfirmingNode ? "a node that confirms" : client.id
             let cells: [HTML] = [
                 "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a><br><small>\(subtitle)</small>",
                 "<div class=\"states\">\(states(of: client))\(client.vouched == true ? HTML.pill("vouched for", "good") : "")</div>",
@@ -261,4 +260,9 @@ struct ClientPages {
 
 extension Agreement {
     fileprivate init(_ shown: ClientGroup.Agreement) { self.init(compared: shown.compared, agreed: shown.agreed) }
+}
+
+extension Client {
+    /// Anybody may take the name, but not the vouching.
+    var isConfirmingNode: Bool { vouched == true && screenName == Wording.confirmingNode }
 }

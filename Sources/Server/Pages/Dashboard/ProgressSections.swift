@@ -86,7 +86,7 @@ struct ProgressSections {
         let isHeldBack = waits.waits.contains { obstacles.map(\.rawValue).contains($0.reason) }
         let recently: Date = now.adding(seconds: -Self.presenceSeconds).date
         let working: [Client] = volunteers.items.filter {
-            let isAsking: Bool = !isHeldBack && $0.lastAccessAt > recently && $0.screenName != Wording.confirmingNode
+            let isAsking: Bool = !isHeldBack && $0.lastAccessAt > recently && !$0.isConfirmingNode
             return $0.state == "active" && ($0.statistics.bucketsHeld > 0 || isAsking)
         }
         let names: [String] = Set(working.map(\.name)).sorted()
@@ -229,7 +229,7 @@ struct ProgressSections {
 
     private func confirmationAdvice(_ id: String, _ who: String, for wait: DatasetWaits.Wait, tab: HTML) -> HTML {
         let hasNode: Bool =
-            volunteers?.items.contains { $0.screenName == Wording.confirmingNode && $0.state == "active" } == true
+            volunteers?.items.contains { $0.isConfirmingNode && $0.state == "active" } == true
         if wait.platform == Platform.bluesky.rawValue, hasNode, wait.client == nil, wait.text == nil {
             return Self.advice(
                 id, "\(who) for the node, which repeats a new volunteer's first look-ups. You need not do anything.")

@@ -85,7 +85,7 @@ struct PublicFigures: Sendable {
             // A quarantine outlasts unregistering.
             if client.state == .unregistered, client.reason != nil { continue }
             let results = client.statistics.usersByVerdict.reduce(0) { $0 + $1.count }
-            guard results > 0, client.screenName != Wording.confirmingNode else { continue }
+            guard results > 0, !(client.isVouched && client.screenName == Wording.confirmingNode) else { continue }
             let name: String = client.displayName ?? client.screenName
             let key = name.lowercased()
             var volunteer = volunteers[key] ?? Volunteer(name: name)
