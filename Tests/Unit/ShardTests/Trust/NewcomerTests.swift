@@ -49,6 +49,46 @@ struct NewcomerTests {
         try campaign.shards.expectEqualReplicas { false }
     }
 
+    @Test("a client that is honest only in the first rows of its leases earns no trust")
+    func I28_honestAtFirst() throws {
+        let campaign = try usualCampaign(users: 4000)
+        let crew = try campaign.volunteers(1...2)
+        try campaign.addRoot(crew[0])
+        for _ in 0..<10 {
+            let lease = try #require(try campaign.lease(crew[1]))
+            let rows = lease.users.enumerated().map {
+                ReportedResult(screenName: $1.screenName, verdict: $0 < 20 ? .dm : .nonDM)
+            }
+            try campaign.shards.apply(
+                .report(lease.id, crew[1].id, crew[1].secret, rows: rows, release: false), to: lease.id.shard)
+        }
+        try campaign.settle()
+        for _ in 0..<10 { try campaign.work(crew[0], onlyConfirms: true) }
+        #expect(try !campaign.isTrusted(crew[1]))
+        #expect(try campaign.export().allSatisfy { $0.verdict != .nonDM })
+    }
+
+    @Test("no party to a dispute is proposed for vouching")
+    func I28_dispute() throws {
+        let campaign = try Campaign(shards: 1)
+        let crew = try campaign.volunteers(1...2)
+        try campaign.add(5)
+        try campaign.finish([crew[0]], liars: [crew[1]])
+        #expect(try campaign.totals()?.awaitingThird == 5)
+        #expect(try unconfirmed(in: campaign) == [])
+    }
+
+    @Test("a dataset tells which of its failed accounts only lack a confirmation")
+    func I28_leftUnconfirmed() throws {
+        let office = try Office(trust: .sampled)
+        try office.bring()
+        try office.check(.dm, by: office.ann)
+        try office.shards.idle(seconds: 7 * 86_400)
+        #expect(try office.progress().accounts { $0.isFailed && $0.isLeftUnconfirmed } == Office.names.count)
+        try office.vouch(for: office.ann)
+        #expect(try office.finalVerdicts() == [.dm])
+    }
+
     @Test("after a single wrong result, all that a newcomer has reported before its trust is repeated")
     func I28_flawedNewcomer() throws {
         let campaign = try Campaign(shards: 1)
