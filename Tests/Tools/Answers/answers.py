@@ -2,6 +2,8 @@
 
 The limit of a job is its fewest requests at ten a second for each volunteer, or the pages of its longest list one after the
 other if that takes longer. Every answer table is compared with what the stand-in knows.
+
+A crew joins by an invite, and each volunteer is in a network of its own. The node's requests count like a volunteer's.
 """
 
 import csv
@@ -14,6 +16,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Iterator
 from contextlib import ExitStack
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -21,7 +24,8 @@ from urllib.parse import parse_qs, urlsplit
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).parent.parent / "StandIns"))
-from figures import print_figures  # noqa: E402
+from figures import Figure, print_figures  # noqa: E402
+from networks import gateway  # noqa: E402
 from world import CURATELIST, AccountList, World  # noqa: E402
 
 ROUND_TRIP, PACE, PAGE, BATCH, TIES = 0.3, 10, 100, 25, 30
@@ -33,9 +37,12 @@ GOAL_WITH_SENDER = 1.2
 GOAL_FOR_GROUPS = 1.2
 # A job on a group may take so many times its fewest requests.
 GOAL_FOR_GROUP_REQUESTS = 1.15
+# Four invited volunteers may take so many times as long as with trust=off.
+GOAL_FOR_SPOT_CHECKS = 1.3
 # In MB: how much the memory of equal runs differs.
 MEMORY_NOISE = 2
 LATE, LOSS, PATIENCE = 10, 90, 600
+SERVICES = ("dmcheck-bluesky", "followings-bluesky")
 UNITS = {"d": 86400, "h": 3600, "min": 60, "s": 1}
 
 
@@ -79,6 +86,8 @@ class Sky(StandIn):
         # A sender is looked up once, and four in five accounts follow it.
         self.followers = {name for name in self.is_open if chance.random() < 0.8} if has_sender else None
         self.fewest += (1 + math.ceil(count / TIES)) * has_sender
+        # A list's profile is read too, so a job with lists counts those that were begun.
+        self.look_ups, self.counted = [], "app.bsky.graph.getFollows" if has_lists else "app.bsky.actor.getProfiles"
 
     def answer(self, method, query):
         names = [re.sub(r"^did:plc:|\.example$", "", actor) for actor in query.get("actors") or query["actor"]]
@@ -86,8 +95,10 @@ class Sky(StandIn):
             tie = {True: {"followedBy": "at://follow"}, False: {}}
             entries = [{"did": did, **tie[did.removeprefix("did:plc:") in self.followers]} for did in query["others"]]
             return json.dumps({"relationships": entries})
-        if names == ["me"]:
-            return json.dumps({"profiles": [profile("me")]})
+        if names in (["me"], ["bsky.app"]):
+            return json.dumps({"profiles": [profile("me") if names == ["me"] else profile("bsky", handle="bsky.app")]})
+        if method == self.counted and "cursor" not in query:
+            self.look_ups.extend(names)
         if method == "app.bsky.graph.getFollows":
             first = int(query.get("cursor", ["0"])[0])
             end = min(first + int(query["limit"][0]), self.sizes[names[0]])
@@ -165,12 +176,12 @@ class Job(ExitStack):
         self.callback(self.sky.shutdown)
         self.folder.mkdir()
 
-    def start(self, *arguments, name="operator", **streams):
+    def start(self, *arguments, name="operator", folder=None, **streams):
         address = f"http://127.0.0.1:{self.sky.server_port}/{name}"
         environment = {key: value for key, value in os.environ.items() if not key.startswith("DMCHECK_")}
         environment.update(DMCHECK_BLUESKY_URL=address, DMCHECK_X_URL=address, XDG_STATE_HOME=str(self.folder))
         streams = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, **streams}
-        process = subprocess.Popen([PROGRAM, *arguments], cwd=self.folder, env=environment, text=True, **streams)
+        process = subprocess.Popen([PROGRAM, *arguments], cwd=folder or self.folder, env=environment, text=True, **streams)
         self.callback(process.wait)
         self.callback(process.kill)
         return process
@@ -312,28 +323,82 @@ def check(name, count, has_lists, has_sender=False):
         return list(job.figures(time.monotonic() - began, requests_goal=1.1))
 
 
-def crew(name, size, late=0, lost=0):
-    with FileJob(name, 60 * size, True) as job:
-        job.start("start", "--http", f"127.0.0.1:{PORT}", "--peer", f"127.0.0.1:{PORT + 1}")
-        end = time.monotonic() + PATIENCE
-        while job.output("dataset", "add", *job.source, "--replace") is None and time.monotonic() < end:
+class CrewJob(FileJob):
+    """A job on a node. Only its addresses differ from the defaults."""
+
+    def set_up(self, *settings: str) -> None:
+        self.start("start", "--http", f"127.0.0.1:{PORT}", "--peer", f"127.0.0.1:{PORT + 1}", name="node")
+        self.end = time.monotonic() + PATIENCE
+        while self.output("dataset", "list") is None and time.monotonic() < self.end:
             time.sleep(1)
-        began, volunteers = time.monotonic(), []
-        for number in range(size):
-            time.sleep(LATE if number == size - late else 0)
-            volunteers.append(job.start("work", "--profile", f"v{number}.json", name=f"v{number}"))
+        for service in SERVICES if settings else ():
+            self.operate("service", "set", service, *settings)
+        self.operate("dataset", "add", *self.source)
+
+    def operate(self, *arguments: str) -> str:
+        text = self.output(*arguments)
+        return sys.exit(f"{self.name}: dmcheck {' '.join(arguments)} has failed") if text is None else text
+
+    def invite(self, size: int) -> list[list[str]]:
+        """Returns the arguments with which each volunteer joins."""
+        link = self.operate("invite", "create", "--uses", str(size)).split()[0]
+        ports = [self.enter_context(gateway(PORT, network)) for network in range(1, size + 1)]
+        return [[link.replace(f":{PORT}", f":{port}")] for port in ports]
+
+    def work(self, volunteers: list[list[str]], late: int = 0, lost: int = 0) -> float:
+        """Returns the seconds until nothing waits, also for a confirmation."""
+        began, processes = time.monotonic(), []
+        for number, arguments in enumerate(volunteers):
+            time.sleep(LATE if number == len(volunteers) - late else 0)
+            # Beside the node's folder, a volunteer would have the operator's access, and be vouched for.
+            folder = self.folder / f"v{number}" if arguments else self.folder
+            folder.mkdir(exist_ok=True)
+            processes.append(self.start("work", *arguments, "--profile", "profile.json", name=f"v{number}", folder=folder))
         if lost:
             time.sleep(LATE)
-            volunteers[0].kill()
-        while (state := job.show())["waiting"]:
-            if time.monotonic() > end:
-                sys.exit(f"{name}: the job does not end")
+            processes[0].kill()
+        while (state := self.show())["waiting"]:
+            if time.monotonic() > self.end:
+                sys.exit(f"{self.name}: the job does not end")
             if "timeLeftSeconds" in state:
-                job.estimates.append((time.monotonic() - began, state["timeLeftSeconds"]))
+                self.estimates.append((time.monotonic() - began, state["timeLeftSeconds"]))
             time.sleep(0.5)
         took = time.monotonic() - began
-        job.output("dataset", "export", "people", "-o", "answers.csv")
-        return list(job.figures(took, size, late, lost))
+        self.operate("dataset", "export", "people", "-o", "answers.csv")
+        return took
+
+    def look_ups(self, may_repeat: bool = True) -> Iterator[Figure]:
+        yield f"{self.name}: look-ups per account", len(self.sky.look_ups) / len(self.sky.sizes), "", None if may_repeat else 1
+        yield f"{self.name}: requests of the node", len(self.sky.times.get("node", [])), "", None if may_repeat else 0
+
+
+def alone(name: str) -> list[Figure]:
+    """The operator works for her own node, and so is vouched for."""
+    with CrewJob(name, 60, True) as job:
+        job.set_up()
+        return [*job.figures(job.work([[]])), *job.look_ups(may_repeat=False)]
+
+
+def crew(name: str, size: int, late: int = 0, lost: int = 0, each: int = 60, has_lists: bool = True) -> list[Figure]:
+    with CrewJob(name, each * size, has_lists) as job:
+        job.set_up()
+        took = job.work(job.invite(size), late, lost)
+        clients = json.loads(job.operate("client", "list", "--json"))["items"]
+        if any(client.get("vouched") and client["screenName"] != "dmcheck_node" for client in clients):
+            sys.exit(f"{name}: a volunteer is vouched for")
+        return [*job.figures(took, size, late, lost), *job.look_ups()]
+
+
+def crew_of_four(name: str, each: int, has_lists: bool) -> Iterator[Figure]:
+    """The same job with the defaults, and with trust=off."""
+    figures = crew(name, 4, each=each, has_lists=has_lists)
+    yield from figures
+    seconds = next(value for label, value, *_ in figures if label == f"{name}: time")
+    with CrewJob(f"{name}-off", each * 4, has_lists) as job:
+        job.set_up("trust=off")
+        took = job.work(job.invite(4))
+        yield from [*job.figures(took, 4), *job.look_ups()]
+    yield f"{name}: time to that with trust=off", seconds / took, "times", GOAL_FOR_SPOT_CHECKS
 
 
 JOBS = {
@@ -344,8 +409,9 @@ JOBS = {
     "own-update": lambda name: own_followers(name, is_update=True),
     "list-sender": list_with_sender,
     "five-groups": five_groups,
-    "crew-1": lambda name: crew(name, 1),
-    "crew-4": lambda name: crew(name, 4),
+    "crew-1": alone,
+    "crew-4": lambda name: crew_of_four(name, 60, True),
+    "verdicts-4": lambda name: crew_of_four(name, 5000, False),
     "crew-20": lambda name: crew(name, 20),
     "late-4": lambda name: crew(name, 4, late=3),
     "late-20": lambda name: crew(name, 20, late=19),

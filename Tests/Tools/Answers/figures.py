@@ -15,6 +15,6 @@ def print_figures(figures: Iterable[Figure], is_json: bool) -> None:
         entries.append({"name": name, "value": round(value, 2), "unit": unit, **limit})
         if not is_json:
             remark = f"{limit['goal']}: {'holds' if limit['holds'] else 'MISSED'}" if limit else ""
-            print(f"{name:40} {value:7.2f} {unit:6} {remark}", flush=True)
+            print(f"{name:44} {value:7.2f} {unit:6} {remark}", flush=True)
     if is_json:
         print(json.dumps({"figures": entries}))

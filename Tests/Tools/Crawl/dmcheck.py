@@ -1,4 +1,4 @@
-"""The crawl on a local cluster of dmcheck, over TLS. The nodes have their default settings, but for the limits."""
+"""The crawl on a local cluster of dmcheck, over TLS. It is a playground with raised limits: PostgreSQL makes no spot checks either."""
 
 import csv
 import http.client

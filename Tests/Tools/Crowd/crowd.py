@@ -1,76 +1,32 @@
 """Measures a crowd of tabs that all call one of three nodes: at rest, in a large job, and when that node is killed.
 
-Scripts/bench --crowd calls this. The nodes have TLS and their default settings. The tabs run beside them, at a lower priority.
+Scripts/bench --crowd calls this. The nodes have TLS and their default settings, so the tabs join by an invite and are spot-checked.
+They run beside the nodes, at a lower priority.
 """
 
 import argparse
 import asyncio
 import gc
 import os
-import re
 import signal
-import ssl
 import sys
 import time
 from collections.abc import AsyncIterator, Callable
-from contextlib import closing
 from pathlib import Path
-from typing import Any
 
 sys.dont_write_bytecode = True
-sys.path += [str(Path(__file__).parent.parent / folder) for folder in ("Answers", "Crawl")]
-from dmcheck import Connection, Dmcheck  # noqa: E402
+sys.path += [str(Path(__file__).parent.parent / folder) for folder in ("Answers", "Crawl", "StandIns")]
+from cluster import Cluster  # noqa: E402
 from figures import Figure, print_figures  # noqa: E402
-from measurement import PATIENCE_SECONDS, Failure, processor_seconds  # noqa: E402
-from tabs import SERVICES, Crowd, Tab  # noqa: E402
+from measurement import PATIENCE_SECONDS, Failure  # noqa: E402
+from tabs import Crowd, Tab  # noqa: E402
 
 # What `dmcheck limits` allows a node.
 CLIENTS, QUICK_CLIENTS = 4096, 200
 ARRIVALS_PER_SECOND = 150
 # The longest delay that a node gives, so that every tab asks at least once.
 WAITING_SECONDS = 50
-ACCOUNTS_PER_CLIENT, ACCOUNTS_PER_IMPORT, FEW_ACCOUNTS = 250, 100_000, 200
-
-
-class Cluster(Dmcheck):
-    """The operator calls the last node, so the first has only the crowd's connections."""
-
-    def start(self) -> None:
-        self.manage("cluster-up", "--count", str(len(self.ports)), "--base-port", str(self.ports[0] - 10))
-        self.tls = ssl.create_default_context(cafile=self.folder / "ca.pem")
-        self.token = (self.folder / "operator.token").read_text().strip()
-        self.pids = self.process_ids()
-        self.accounts = 0
-
-    def operate(self, method: str, path: str, body: dict[str, Any] | str | None = None) -> Any:
-        with closing(Connection(self.ports[-1], self.tls, self.token)) as connection:
-            return connection.call(method, path, body)
-
-    async def get(self, path: str) -> Any:
-        return await asyncio.to_thread(self.operate, "GET", path)
-
-    async def add_accounts(self, count: int) -> None:
-        end = self.accounts + count
-        for first in range(self.accounts, end, ACCOUNTS_PER_IMPORT):
-            names = [f"u{number}.example" for number in range(first, min(end, first + ACCOUNTS_PER_IMPORT))]
-            await asyncio.to_thread(self.operate, "POST", f"/v1/users?service={SERVICES[0]}", "\n".join(["screenName", *names]))
-        self.accounts = end
-
-    async def terms(self) -> int:
-        return sum(int(shard["term"]) for shard in (await self.get("/v1/cluster"))["shards"])
-
-    async def log_entries(self) -> float:
-        """Each of three nodes has every shard."""
-        return sum(map(float, re.findall(r"(?m)^dmcheck_log_entries_total\S* (\S+)$", await self.get("/metrics"))))
-
-    async def cores(self, seconds: float) -> list[float]:
-        before, began = list(map(processor_seconds, self.pids)), time.monotonic()
-        await asyncio.sleep(seconds)
-        return [(processor_seconds(pid) - used) / (time.monotonic() - began) for pid, used in zip(self.pids, before)]
-
-    def kibibytes(self) -> int:
-        """The memory of the first node."""
-        return int(Path(f"/proc/{self.pids[0]}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") // 1024
+ACCOUNTS_PER_CLIENT, FEW_ACCOUNTS = 250, 200
 
 
 async def seconds_until(what: str, condition: Callable[[], bool]) -> float:
@@ -131,7 +87,7 @@ class Measurement:
                 raise Failure(f"only {done:,} of {count:,} accounts were checked in {PATIENCE_SECONDS} s")
             await asyncio.sleep(1)
             asked = time.monotonic()
-            done = (await cluster.get(f"/v1/counts?service={SERVICES[0]}"))["done"]
+            done = await cluster.done()
             slowest = max(slowest, time.monotonic() - asked)
             if not nearly_done_at and done >= 0.99 * count:
                 nearly_done_at = asked
@@ -143,21 +99,28 @@ class Measurement:
         yield "job: elections", await cluster.terms() - terms, "", 0
         states = (await cluster.get("/v1/stats"))["clientsByState"]
         yield "job: clients that are punished", states.get("throttled", 0) + states.get("quarantined", 0), "", 0
-        yield "job: accounts that were leased twice", sum(leases > 1 for leases in self.crowd.shown.values()), "", 0
+        yield "job: accounts that two tabs held at once", events["held twice"], "", 0
+        yield "job: accounts that one tab got twice", events["shown again"], "", 0
+        yield "job: look-ups per account", (events["look-ups"] + cluster.bluesky.look_ups) / count, "", None
+        yield "job: look-ups of the nodes", cluster.bluesky.look_ups, "", None
 
     async def after_kill(self) -> AsyncIterator[Figure]:
-        cluster, events = self.cluster, self.crowd.events
+        cluster = self.cluster
         await asyncio.sleep(5)
-        goal, killed_at = events["accepted"] + FEW_ACCOUNTS, time.monotonic()
+        killed_at = time.monotonic()
         os.kill(cluster.pids[0], signal.SIGKILL)
         await cluster.add_accounts(FEW_ACCOUNTS)
-        await seconds_until("the new accounts are checked", lambda: events["accepted"] >= goal)
+        while await cluster.done() < cluster.accounts:
+            if time.monotonic() - killed_at > PATIENCE_SECONDS:
+                raise Failure(f"the new accounts were not checked in {PATIENCE_SECONDS} s")
+            await asyncio.sleep(0.2)
         yield f"kill: until {FEW_ACCOUNTS} new accounts are done", time.monotonic() - killed_at, "s", None
 
         terms = await cluster.terms()
         await seconds_until("all have moved", lambda: all(tab.answered_at > killed_at for tab in self.tabs))
         yield "kill: until all are at another node", time.monotonic() - killed_at, "s", None
         yield "kill: further elections", await cluster.terms() - terms, "", 0
+        await cluster.compare_with_truth()
 
 
 def main() -> None:
@@ -182,7 +145,7 @@ def main() -> None:
     except Failure as failure:
         sys.exit(str(failure))
     finally:
-        cluster.stop()
+        cluster.close()
 
 
 if __name__ == "__main__":

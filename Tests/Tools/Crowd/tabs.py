@@ -12,6 +12,7 @@ import random
 import secrets
 import ssl
 import time
+import zlib
 from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any
@@ -29,6 +30,11 @@ CALL_SECONDS, LEASE_SECONDS = 30, 60
 asyncio.sslproto.SSLProtocol.max_size = 16 * 1024  # type: ignore[attr-defined]
 
 
+def verdict_on(handle: str) -> str:
+    """One account in five is open."""
+    return "non_dm" if zlib.crc32(handle.encode()) % 5 else "dm"
+
+
 @dataclass
 class Crowd:
     """What the tabs share, and what they have seen."""
@@ -36,10 +42,10 @@ class Crowd:
     ports: list[int]
     tls: ssl.SSLContext
     invite: str
-    # Handshakes, empty answers, leases, accepted results, and the answers of each status.
+    # Handshakes, empty answers, leases, look-ups, accounts that were leased wrongly, and the answers of each status.
     events: Counter[str | int] = field(default_factory=Counter)
-    # How many leases have had each account.
-    shown: Counter[str] = field(default_factory=Counter)
+    # The accounts that a tab has leased and not yet reported.
+    held: set[str] = field(default_factory=set)
 
 
 @dataclass
@@ -99,6 +105,7 @@ class Tab:
         # Requests for a lease that have failed in a row.
         self.failures = 0
         self.lively_until = 0.0
+        self.shown: set[str] = set()
 
     async def run(self) -> None:
         self.lively_until = time.monotonic() + LIVELY_SECONDS
@@ -143,16 +150,21 @@ class Tab:
 
     async def finish(self, lease: dict[str, Any]) -> None:
         names, renewed_at = [user["screenName"] for user in lease["users"]], time.monotonic()
-        self.crowd.shown.update(names)
+        self.crowd.events["held twice"] += len(self.crowd.held.intersection(names))
+        self.crowd.events["shown again"] += len(self.shown.intersection(names))
+        self.crowd.held.update(names)
+        self.shown.update(names)
         for start in range(0, len(names), USERS_PER_REPORT):
-            results = [{"screenName": name, "verdict": "dm"} for name in names[start:start + USERS_PER_REPORT]]
+            results = [{"screenName": name, "verdict": verdict_on(name)} for name in names[start:start + USERS_PER_REPORT]]
             await asyncio.sleep(len(results) / USERS_PER_SECOND)
             if time.monotonic() - renewed_at > LEASE_SECONDS / 4:
                 renewed_at = time.monotonic()
                 await self.call("POST", f"leases/{lease['id']}/renew")
-            receipt = await self.call("POST", f"leases/{lease['id']}/results", {"results": results})
+            # Another tab may get these accounts for a confirmation before the receipt arrives.
+            self.crowd.held.difference_update(result["screenName"] for result in results)
+            await self.call("POST", f"leases/{lease['id']}/results", {"results": results})
             self.lively_until = time.monotonic() + LIVELY_SECONDS
-            self.crowd.events["accepted"] += receipt.get("accepted", 0)
+            self.crowd.events["look-ups"] += len(results)
 
     async def call(self, method: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
         """Repeats the call until it is answered or refused."""
