@@ -28,7 +28,8 @@ def ssh():
         run("sh", "-ec", f"""
             touch {host}/etc/hosts; mount --bind hosts {host}/etc/hosts; mount -t proc none {host}/proc; mkdir -p {host}/run/sshd
             chroot {host} useradd -m -p '*' ann; echo 'ann ALL=(ALL) NOPASSWD: ALL' >{host}/etc/sudoers.d/ann""")
-        start(host, "ip", "netns", "exec", host, "chroot", host, "/usr/sbin/sshd", "-De", "-oAuthorizedKeysFile=/etc/ssh/keys")
+        start(host, "ip", "netns", "exec", host, "chroot", host, "/usr/sbin/sshd", "-De", "-oAuthorizedKeysFile=/etc/ssh/keys",
+              "-oSetEnv=DMCHECK_BLUESKY_URL=http://127.0.0.1:9 DMCHECK_X_URL=http://127.0.0.1:9")
 
     def on(host, command, **more):
         return run("ssh", "-F", "config", logins[host], command, **more)

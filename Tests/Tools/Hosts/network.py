@@ -97,6 +97,7 @@ def make_secrets() -> None:
 
 
 def use(names, token):
+    """A volunteer inherits this access, and so is vouched for. It must be, because the nodes do not reach the stand-in."""
     urls = ",".join(f"https://{name}:7480" for name in names)
     os.environ.update(DMCHECK_URL=urls, DMCHECK_CA=os.path.abspath("ca.pem"), DMCHECK_TOKEN_FILE=os.path.abspath(token))
 

@@ -295,7 +295,7 @@ def clock_is_wrong(cluster: Cluster, book: Runbook) -> None:
 
 
 def nobody_gets_work(cluster: Cluster, book: Runbook) -> None:
-    client = json.loads(dmcheck("client", "list", "--json").stdout)["items"][0]["id"]
+    client = json.loads(Path("volunteer.json").read_text())["id"]
     dmcheck("client", "quarantine", client, "--reason", "a test")
     cluster.people.add(20)
     expect("the dataset says that it waits", lambda: "wait" in book.run("dataset show", NAME=list(cluster.people.datasets)[-1]), 30)
