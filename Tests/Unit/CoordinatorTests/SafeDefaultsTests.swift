@@ -41,7 +41,7 @@ struct SafeDefaultsTests {
         #expect((own.trust, own.ownChecker, own.trustAfter) == (.sampled, true, 100))
 
         let lists = try service("fans", in: &registry, ServiceChange(schema: .users, settings: []))
-        #expect((lists.trust, lists.ownChecker, lists.trustAfter) == (.sampled, false, 10))
+        #expect((lists.trust, lists.ownChecker, lists.trustAfter) == (.sampled, false, 3))
 
         let plain = ServiceChange(
             schema: nil, settings: [.init(name: .trust, value: 0), .init(name: .ownChecker, value: 0)])

@@ -6,7 +6,7 @@ import Values
 /// sets these instead, while it applies a log entry. A change here therefore needs a new state version.
 enum SafeDefaults {
     /// A list is far harder to guess than a verdict, and far dearer to read twice. So fewer lists earn trust.
-    private static let listsForTrust: Int = 10
+    private static let listsForTrust: Int = 3
 
     static func apply(to settings: inout ClusterSettings) { settings.enrollment = .invite }
 
