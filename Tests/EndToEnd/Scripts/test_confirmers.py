@@ -51,6 +51,7 @@ class Confirmers(Campaign):
         self.start("--playground")
         self.said("settings", "set", "enrollment=invite")
         self.node.__exit__()
-        refused = dmcheck(*self.node.command[1:], "--public-url", "https://dm.example", **self.variables)
-        self.assertEqual(refused.returncode, 1)
+        options = [word for word in self.node.command[1:] if word != "--playground"]
+        refused = dmcheck(*options, "--public-url", "https://dm.example", **self.variables)
+        self.assertEqual(refused.returncode, 1, refused.stderr)
         self.assertRegex(refused.stderr, "playground.* --public-url is refused")

@@ -12,6 +12,9 @@ import Values
 extension RealNodes {
     @Suite("Names and addresses of nodes", .timeLimit(.minutes(3)))
     final class AddressTests {
+        /// A playground refuses every address but loopback.
+        private static let noPlayground = ["env", "DMCHECK_PLAYGROUND=false", NodeProcess.program]
+
         private let folder: String = FileManager.default.temporaryDirectory.path + "/dmcheck-\(UUID().uuidString)"
         private let nodes: [NodeProcess]
 
@@ -165,7 +168,7 @@ extension RealNodes {
             let node = NodeProcess(name: "n1", folder: nodes[0].folder, port: nodes[0].port, peer: "\(peer)")
             defer { node.kill() }
             let variables = try await MadeUpNames.environment(in: folder, address: address).map { "\($0)=\($1)" }
-            try node.launch(["--shards", "1"], command: ["env"] + variables + [NodeProcess.program])
+            try node.launch(["--shards", "1"], command: ["env"] + variables + Self.noPlayground)
             try await node.wait(until: "serving", within: .seconds(60)) { try await list(at: node).contains("healthy") }
 
             let addresses = try AddressBook.askSystem(for: HostPort(host: address, port: peer.port)).get()
@@ -237,13 +240,13 @@ extension RealNodes {
         @Test("a first start with a port in --advertise stores nothing, and a member only warns")
         func portInAdvertise() async throws {
             let node = nodes[0]
-            try node.launch(["--advertise", "a.example:7481"])
+            try node.launch(["--advertise", "a.example:7481"], command: Self.noPlayground)
             #expect(await node.child?.ended(within: 30) == 1)
             #expect(node.logTail.contains("give only a.example"))
             #expect(!Files.exists(node.data))
 
             for options in [["--shards", "1"], ["--advertise", "a.example:7481"]] {
-                try node.launch(options)
+                try node.launch(options, command: Self.noPlayground)
                 try await eventually("it serves") { try await list(at: node).contains("healthy") }
                 node.kill()
             }
@@ -257,9 +260,10 @@ extension RealNodes {
             let node = NodeProcess(
                 name: "n1", folder: nodes[0].folder, port: nodes[0].port, peer: "127.1:\(nodes[0].port + 1)")
             defer { node.kill() }
-            try node.launch([
-                "--advertise", "a.example", "--join", "[fe80::1]:1", "--cluster-secret-file", "\(folder)/secret",
-            ])
+            try node.launch(
+                [
+                    "--advertise", "a.example", "--join", "[fe80::1]:1", "--cluster-secret-file", "\(folder)/secret",
+                ], command: Self.noPlayground)
             #expect(await node.child?.ended(within: 30) == 1)
             #expect(node.logTail.contains("listens for peers on \(node.peer), which is 127.0.0.1 here"))
         }

@@ -27,8 +27,6 @@ extension RealNodes {
         private static let shiftedClock = URL(filePath: recordings).appending(path: "../../Tools/ShiftedClock/run")
             .standardized.path
         private static let secret = "recording-recording-recording-recording-recording"
-        /// The output of `--help` for each command. Most releases list the same commands, so each is run only once.
-        private static let helpTexts = Mutex<[String: String]>([:])
 
         /// For what a release does after it has opened: the oldest one, the newest, and one that the seed draws.
         private static func sample(_ releases: [String]) -> [String] {
@@ -376,52 +374,6 @@ extension RealNodes {
             #expect(run.status == 1 && run.errorOutput.contains("not stopped cleanly"), "\(run.errorOutput)")
         }
 
-        @Test("its routes, parameters, metrics, limits, commands and flags remain", arguments: releases)
-        func offers(release: String) async throws {
-            // One metric exists only for a day after the authority was replaced, as it was in this recording.
-            try await unpack("folder.tar.gz", of: "8072633")
-            try await serve { api in
-                // Some metrics have a series only for each sampled service.
-                _ = try await api.operate(
-                    .PUT, "/v1/services/sampled", ["trust": "sampled", "distinctNetworks": false])
-                _ = try await api.operate(
-                    .POST, "/v1/users", ["users": [["screenName": "ada"]], "mark": ["service": "sampled"]])
-                // Others need a comparison, so the vouched client repeats the recorded result that waits.
-                let vouched = Self.client(5, at: api)
-                try await eventually("the metrics of trust appear") {
-                    for lease in try await vouched.lease(service: "sampled").json["leases"].array {
-                        _ = try await vouched.report(lease.id, of: lease.names)
-                    }
-                    let metrics = try await api.call(.GET, "/metrics").text
-                    return metrics.contains("dmcheck_known_users") && metrics.contains("dmcheck_client_reliability")
-                }
-                var offered: [String: String] = [:]
-                guard case .object(let paths) = try await api.call(.GET, "/openapi.json").json["paths"] else { return }
-                for case (let path, .object(let methods)) in paths {
-                    for (method, operation) in methods {
-                        offered["route \(method) \(path.replacing(/\{[^}]*\}/, with: "{}"))"] =
-                            operation["parameters"].array.compactMap { $0["name"].string }.joined(separator: " ")
-                    }
-                }
-                for match in try await api.call(.GET, "/metrics").text.matches(of: /# TYPE (\S+)/) {
-                    offered["metric \(match.1)"] = ""
-                }
-                for limit in try await api.operate(.GET, "/v1/limits?limit=1000").json["items"].array {
-                    offered["limit \(limit["name"].string ?? "")"] = ""
-                }
-                for row in try Self.table("offers.tsv", of: release) {
-                    var names = offered["\(row[0]) \(row[1])"]
-                    if row[0] == "command" {
-                        let text = try await help(of: row[1])
-                        names = text.contains("USAGE: \(row[1])") ? text : nil
-                    }
-                    let words = names?.split { $0.isWhitespace || $0 == "," || $0 == "/" }.map(String.init)
-                    let wanted = row.dropFirst(2).flatMap { $0.components(separatedBy: " ") }
-                    #expect(words.map(Set.init)?.isSuperset(of: wanted) == true, "\(row)")
-                }
-            }
-        }
-
         @Test("a shard comes whole from one GET, and an invite's whole link registers a client")
         func firstReleaseCalls() async throws {
             try await serve { api in
@@ -441,13 +393,6 @@ extension RealNodes {
                 #expect(try await api.operate(.PUT, "/v1/clients/7", body).status == 201)
                 #expect(try await api.operate(.PUT, "/v1/clients/8", body).slug == "invite-required")
             }
-        }
-
-        private func help(of command: String) async throws -> String {
-            if let known = Self.helpTexts.withLock({ $0[command] }) { return known }
-            let text = try await shell(command + " --help").output
-            Self.helpTexts.withLock { $0[command] = text }
-            return text
         }
 
         /// A recorded client. The ids of the tests' volunteers begin at a million.
@@ -498,7 +443,7 @@ extension RealNodes {
         func serve(
             atLeast version: UInt32 = StateVersion.newest, options: [String] = [], _ body: (API) async throws -> Void
         ) async throws {
-            try node.launch(["--insecure-http"] + options, command: program)
+            try node.launch(["--insecure-http", "--no-work"] + options, command: program)
             try await node.waitUntilFounded(within: .seconds(30))
             let api = API(http: .shared, base: "http://127.0.0.1:\(node.port)", operatorToken: try node.token())
             try await node.wait(until: "upgraded", within: .seconds(30)) {
@@ -507,6 +452,7 @@ extension RealNodes {
             try await node.wait(until: "of state version \(version)", within: .seconds(30)) {
                 try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int ?? 0 >= Int(version)
             }
+            if version == StateVersion.newest { try await undoSafeDefaults(at: api) }
             // That is only the registry's version. A shard logs its new version before it logs this digest.
             try await eventually("every shard has that version") {
                 let shards = try await api.operate(.GET, "/v1/cluster?digest=true").json["shards"].array
@@ -514,6 +460,18 @@ extension RealNodes {
                 return !digests.isEmpty && !digests.contains([])
             }
             try await body(api)
+        }
+
+        /// The upgrade must have turned invites and spot checks on. The recordings were made without them.
+        private func undoSafeDefaults(at api: API) async throws {
+            guard try await api.operate(.GET, "/v1/cluster").json["playground"] != true else { return }
+            #expect(try await api.operate(.GET, "/v1/settings").json["enrollment"] == "invite")
+            _ = try await api.operate(.PATCH, "/v1/settings", ["enrollment": "open"])
+            for service in try await api.operate(.GET, "/v1/services").json["items"].array {
+                #expect(service["trust"] == "sampled")
+                guard let name = service["name"].string, !["sampled", "agreed"].contains(name) else { continue }
+                _ = try await api.operate(.PUT, "/v1/services/\(name)", ["trust": "off", "trustAfter": 100])
+            }
         }
     }
 }

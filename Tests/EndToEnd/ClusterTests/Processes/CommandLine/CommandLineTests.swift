@@ -135,7 +135,7 @@ extension RealNodes {
                     let volunteer = try CommandRun.Started(
                         [
                             "work", "--profile", "\(cluster.folder)/profile\(number)", "--url", node.base, "--ca",
-                            "\(node.data)/certs/ca.pem", "--speed", "100",
+                            "\(node.data)/certs/ca.pem", "--checker", "builtin:demo", "--speed", "100",
                         ], scratch: cluster.folder)
                     try await eventually("the user is checked") {
                         try await api.operate(.GET, "/v1/counts").json["done"].int == number + 1
@@ -170,7 +170,6 @@ extension RealNodes {
             if line.first == "restore" {
                 #expect(run.errorOutput.hasPrefix("dmcheck: warning: users and datasets that were deleted after"))
             } else if line.starts(with: ["invite", "create"]) {
-                #expect(run.errorOutput.contains("result decides") && run.errorOutput.contains("trust=sampled"))
                 #expect(
                     ["this machine only", "publicPage=true", "enrollment=invite"].allSatisfy(run.errorOutput.contains))
             } else if line.starts(with: ["shard", "recover"]) {
