@@ -131,7 +131,11 @@ extension ShardMachine {
         switch event {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared, .measured: try home.take(event)
         case .rootChanged(let client, let status):
-            if try parts.trust.statuses.set(status, of: client) { try parts.trust.review(context.sampledServices) }
+            if try parts.trust.statuses.set(status, of: client)
+                || status.hasLeft && context.version.includes(.safeDefaults)
+            {
+                try parts.trust.review(context.sampledServices)
+            }
             if status.vouchedAt == nil || status.hasLeft { try parts.datasets.endPrivateLeases(of: client) }
             try home.take(event)
         case .trustChanged(let client, let status):

@@ -7,6 +7,7 @@ import Values
 ///
 /// - When sampling is turned off, the last result is accepted. If others differ from it, it is flagged `disputed`.
 /// - When a client is vouched for, its results are accepted.
+/// - When the last vouched client leaves, newcomers that have agreed beside it confirm each other after all.
 /// - When a client earns trust without a single wrong result, its waiting results are treated like its next ones: a random
 ///   share stays for spot checks, and the rest is accepted. It could not know which of them would be compared.
 /// - A trusted client's undisputed result is accepted when nobody has taken it for two lease durations and the client finds no
@@ -169,8 +170,10 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
         let all: [Observation] = Quorum(check.tasks.flatMap(\.observations).filter(counts)).votes
         let votes: [Observation] = all.filter { !$0.row.isConditional && !crew.quarantined.contains($0.client) }
         let vouched: Observation? = votes.last { crew.vouched.contains($0.client) && $0.row.verdict != .unknown }
+        let isPairWithoutRoot: Bool =
+            votes.count > 1 && !votes.isDisputed && !crew.hasRoot && context.version.includes(.safeDefaults)
         let mayAccept: Bool =
-            context.settings(check.tasks[0].service).trust == .off
+            context.settings(check.tasks[0].service).trust == .off || isPairWithoutRoot
             || byTrust && !votes.isDisputed && votes.contains { crew.trusted.contains($0.client) }
         guard var chosen = vouched ?? (mayAccept ? votes.last : nil) else { return nil }
         chosen.row.needsSecond = false

@@ -17,6 +17,14 @@ struct NewcomerTests {
 
     private func lookUps(of campaign: Campaign) -> Int { campaign.seen.values.reduce(0) { $0 + $1.count } }
 
+    private func unregister(_ volunteer: Volunteer, in campaign: Campaign) throws {
+        guard
+            case .ending(let generation, _) = try campaign.shards.beginUnregister(
+                volunteer.id, by: .operatorUnregisters)
+        else { throw CancellationError() }
+        try campaign.order(.finishUnregister(volunteer.id, generation: generation), about: volunteer)
+    }
+
     private func unconfirmed(in campaign: Campaign) throws -> [UnconfirmedShare] {
         try campaign.shards.ids.flatMap { id -> [UnconfirmedShare] in
             guard case .statistics(let part) = try campaign.shards.query(.statistics, of: id) else { return [] }
@@ -129,15 +137,27 @@ struct NewcomerTests {
         try campaign.add(20)
         if hasLeft {
             try campaign.addRoot(crew[0])
-            guard
-                case .ending(let generation, _) = try campaign.shards.beginUnregister(
-                    crew[0].id, by: .operatorUnregisters)
-            else { throw CancellationError() }
-            try campaign.order(.finishUnregister(crew[0].id, generation: generation), about: crew[0])
+            try unregister(crew[0], in: campaign)
         } else {
             try campaign.order(.vouch(crew[0].id, .given), about: crew[0])
         }
         try campaign.finish([crew[1], crew[2]])
+        #expect(try campaign.isAllTrue())
+    }
+
+    @Test("two newcomers' results count when a vouched client, which came during the second lease, has left")
+    func I28_rootComesAndGoes() throws {
+        let campaign = try Campaign(shards: 1)
+        let crew = try campaign.volunteers(1...3)
+        try campaign.add(5)
+        try campaign.work(crew[1])
+        let lease = try #require(try campaign.lease(crew[2]))
+        try campaign.addRoot(crew[0])
+        try campaign.shards.report(crew[2], lease, .dm)
+        try campaign.settle()
+        #expect(try campaign.shards.counts().done == 0)
+
+        try unregister(crew[0], in: campaign)
         #expect(try campaign.isAllTrue())
     }
 
