@@ -213,15 +213,15 @@ struct CallTests {
         }
     }
 
-    @Test("metrics and dashboard are open to the loopback interface")
+    @Test("only the metrics and the Cluster page are open to the loopback interface")
     func loopback() async throws {
         try await TestServer.run { server in
             _ = try await server.send("GET", "/healthz")
             let metrics = try #require(try await server.send("GET", "/metrics"))
             #expect(metrics.status == 200)
             #expect(metrics.text.contains(#"dmcheck_http_answers_total{method="GET",route="/healthz",status="2xx"} 1"#))
-            let open = try #require(try await server.send("GET", "/"))
-            #expect(open.status == 200)
+            #expect(try await server.send("GET", "/dashboard/cluster")?.status == 200)
+            #expect(try await server.send("GET", "/")?.status == 401)
             let page = try #require(try await server.send("GET", "/", token: StandInCoordinator.operatorToken))
             #expect(page.text.contains("<h2>Which accounts do you want to check?</h2>"))
             #expect(!page.text.contains("http://"))

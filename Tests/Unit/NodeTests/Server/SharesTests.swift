@@ -147,9 +147,9 @@ struct SharesTests {
         }
     }
 
-    @Test("dashboard and metrics need a token, except for direct local requests with a local Host")
+    @Test("the Cluster page and metrics need a token, except for direct local requests with a local Host")
     func pages() async throws {
-        for path in ["/", "/metrics"] {
+        for path in ["/dashboard/cluster", "/metrics"] {
             try await TestServer.run { server in
                 for host in ["localhost", "127.0.0.1:7480", "[::1]:7480", "LOCALHOST:1"] {
                     let status = try await Self.status(server.port, path, "Host: \(host)")
