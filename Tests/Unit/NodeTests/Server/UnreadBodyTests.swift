@@ -48,7 +48,9 @@ struct UnreadBodyTests {
 
     @Test(
         "a call that takes no body does not wait for one",
-        arguments: ["/healthz", "/readyz", "/startupz", "/authority", "/openapi.json", "/metrics", "/dashboard/cluster"])
+        arguments: [
+            "/healthz", "/readyz", "/startupz", "/authority", "/openapi.json", "/metrics", "/dashboard/cluster",
+        ])
     func bodyOfGet(target: String) async throws {
         try await TestServer.run { server in
             for fields in ["Content-Length: 1", "Content-Length: 65536", "Transfer-Encoding: chunked"] {

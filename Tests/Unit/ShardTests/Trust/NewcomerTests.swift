@@ -209,8 +209,8 @@ struct NewcomerTests {
         try campaign.shards.apply(.recheck(checked, Marking(service: .dmcheck, lane: .normal)))
         try campaign.add(3)
 
-        var (accepted, refused) = (0, 0)
-        while let lease = try campaign.lease(demo) {
+        var (accepted, refused) = (0, Set<ScreenName>())
+        while accepted + refused.count < 5, let lease = try campaign.lease(demo) {
             let rows = lease.users.map { user in
                 var row = ReportedResult(screenName: user.screenName, verdict: .nonDM)
                 row.details.flags = ["demo"]
@@ -219,9 +219,10 @@ struct NewcomerTests {
             let outcome = try campaign.shards.apply(.report(lease.id, demo.id, demo.secret, rows: rows, release: true))
             guard case .reported(let receipt) = outcome else { throw CancellationError() }
             accepted += receipt.accepted
-            refused += receipt.rejected.count { $0.reason == .conflictsWithEarlier }
+            refused.formUnion(
+                receipt.rejected.filter { $0.reason == .conflictsWithEarlier }.map { rows[$0.row].screenName })
         }
-        #expect((accepted, refused) == (3, 2))
+        #expect(accepted == 3 && refused == Set(checked))
         for row in try campaign.export() where checked.contains(row.user.screenName) {
             #expect(row.verdict ?? row.unconfirmedVerdict == .dm)
         }
