@@ -184,7 +184,8 @@ struct VouchingTests {
 
     @Test("a vouched client's unknown waits no longer because a newcomer agrees, but a dispute still waits")
     func agreedUnknown() throws {
-        #expect(try doneAfterVouchedUnknown(newcomerSays: .unknown) == [0, 10])
+        #expect(try doneAfterVouchedUnknown(newcomerSays: .unknown) == [10, 10])
+        #expect(try doneAfterVouchedUnknown(newcomerSays: .unknown, version: 15) == [0, 10], "it was drawn then")
         #expect(try doneAfterVouchedUnknown(newcomerSays: .dm) == [0, 0])
         #expect(try doneAfterVouchedUnknown(newcomerSays: .unknown, version: 14) == [0, 0], "an older log")
     }
