@@ -42,7 +42,6 @@ struct BucketBuilder {
 
     /// The same with users that are drawn at random, so that no client knows which of its results are compared.
     mutating func sample(_ count: Int, from first: TaskKey) throws {
-        guard store.context.version.includes(.safeDefaults) else { return try take(count, from: first) }
         guard var source = try store.table.bucket(at: first) else { return }
         var waiting: [Int] = source.outcomes.indices.filter { source[$0].isWaiting }
         for index in waiting.indices.prefix(count) {

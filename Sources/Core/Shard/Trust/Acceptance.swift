@@ -8,7 +8,7 @@ import Values
 /// - When sampling is turned off, the last result is accepted. If others differ from it, it is flagged `disputed`.
 /// - When a client is vouched for, its results are accepted.
 /// - When the last vouched client leaves, newcomers that have agreed beside it confirm each other after all.
-/// - When a client earns trust without a single wrong result, its waiting results are treated like its next ones: a random
+/// - When one of a small crew earns trust without a single wrong result, its waiting results are treated like its next ones: a random
 ///   share stays for spot checks, and the rest is accepted. It could not know which of them would be compared.
 /// - A trusted client's undisputed result is accepted when nobody has taken it for two lease durations and the client finds no
 ///   other work. At the latest it is after `maxWaitSeconds`, when the other users fail.
@@ -29,6 +29,7 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
 
     /// Notes the results with which a client waits alone, so that the next steps accept them.
     func clearWaitingResults(of client: ClientID, in services: [ServiceName]) throws {
+        guard trust.statuses.samplesNewcomers else { return }
         let held: [TaskKey] = queues.all.filter { $0.role == .held && services.contains($0.service) }
             .flatMap { buckets.ready[$0.id]?.entries.map(\.first) ?? [] }
         let own: [TaskKey] = held.filter { trust.confirmations.voters[$0]?.all.map(\.client) == [client] }

@@ -45,7 +45,14 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
             let task: TaskKey = try builder.append(row.uid, row.answer.user, .known, previous: nil)
             try trust.known.show(row.uid, to: order.client, as: task)
         }
-        for offer in offers where builder.bucket.count < size { try builder.sample(offer.count, from: offer.bucket) }
+        let isSampled: Bool = trust.statuses.samplesNewcomers
+        for offer in offers where builder.bucket.count < size {
+            if isSampled {
+                try builder.sample(offer.count, from: offer.bucket)
+            } else {
+                try builder.take(offer.count, from: offer.bucket)
+            }
+        }
         // A vouched client's spot checks are not mixed with new users: it need not be kept from recognising them, and
         // its look-ups are scarce.
         if let base, builder.bucket.count < size, !isVouched || offers.isEmpty {

@@ -142,7 +142,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
 
     /// A newcomer's results go out in small parts, because most need no confirmation once it is trusted.
     private func largestOffer(of entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew) -> Int {
-        let isSampled: Bool = voters.areOneNewcomer(in: crew) && context.version.includes(.safeDefaults)
+        let isSampled: Bool = voters.areOneNewcomer(in: crew) && trust.statuses.samplesNewcomers
         return isSampled ? min(entry.waiting, Limits.newcomerSample) : entry.waiting
     }
 

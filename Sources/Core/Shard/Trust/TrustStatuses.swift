@@ -29,6 +29,12 @@ final class TrustStatuses {
 
     func isVouched(_ client: ClientID) -> Bool { vouched[client] != nil && !quarantined.contains(client) }
 
+    /// Whether only a sample of a newcomer's results is repeated. In a crowd, all are: liars who wait for their trust spoil
+    /// more there otherwise.
+    var samplesNewcomers: Bool {
+        context.version.includes(.safeDefaults) && crewSize(at: context.now) < TrustLimits.countedCrew
+    }
+
     /// Whether a vouched client is at work in the service, so that others wait for it.
     func isPresent(_ client: ClientID, in service: ServiceName) -> Bool {
         guard let status = vouched[client] else { return false }
