@@ -49,13 +49,20 @@ struct Operator: Sendable {
     /// Like ``view()``, but tries again until a node answers or the time is up.
     func patientView() async -> ClusterView? { await ask(.GET, "/v1/cluster")?.decoded(ClusterView.self) }
 
-    /// An invite that suffices for every client of a run.
-    func invite() async throws -> String {
+    /// Gives the clients a new invite, which suffices for a whole run. Wrong clocks may have let the last one expire.
+    func renewInvite() async {
         let reply: Reply? = await ask(.POST, "/v1/invites", body: ["uses": 10_000, "expiresInSeconds": 30 * 86_400])
-        guard let made = reply?.decoded(Body.Invite.self) else {
-            throw ChaosError.failed("POST /v1/invites", reply?.detail ?? "no answer")
+        if let made = reply?.decoded(Body.Invite.self) { directory.invite = made.invite }
+    }
+
+    /// Sends a registration with the invite, and again with a new one if that has expired.
+    func withInvite(_ register: (String) async -> Reply) async -> Reply {
+        var reply: Reply = await register(directory.invite)
+        for _ in 0..<Limits.attempts where reply.detail?.contains("invite-required") == true {
+            await renewInvite()
+            reply = await register(directory.invite)
         }
-        return made.invite
+        return reply
     }
 
     func counts() async -> Body.Counts? {

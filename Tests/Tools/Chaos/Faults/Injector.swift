@@ -297,6 +297,7 @@ extension Injector {
 
     /// The flood must be throttled, and other clients must keep most of their throughput.
     func flood(_ step: Schedule.Step) async -> String {
+        await operate.renewInvite()
         var flood = Flood(caller: operate.caller, directory: operate.directory, seed: step.draw)
         guard await flood.register() else {
             await cluster.incident("the client for the flood could not register")

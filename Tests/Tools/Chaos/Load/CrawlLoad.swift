@@ -55,11 +55,13 @@ final class CrawlLoad: Sendable {
         }
         switch call {
         case .register(let client):
-            let fields: [String: any Encodable] = [
-                "screenName": "Crawler", "secret": Self.secret, "invite": operate.directory.invite,
-                "capability": Body.Registration.Capability(),
-            ]
-            return await send(.PUT, "clients/\(client)", fields, as: client)
+            return await operate.withInvite { invite in
+                let fields: [String: any Encodable] = [
+                    "screenName": "Crawler", "secret": Self.secret, "invite": invite,
+                    "capability": Body.Registration.Capability(),
+                ]
+                return await send(.PUT, "clients/\(client)", fields, as: client)
+            }
         case .lease(let client, let service, let key):
             return await send(.POST, "leases", ["service": service], as: client, key: key)
         case .report(let client, let lease, let user, let rows):

@@ -35,6 +35,7 @@ struct NewWork {
         var addition: Call = try await succeed(.POST, "/v1/users", body).call(.add, by: "operator")
         addition.users = users
         recorder.record(addition)
+        await operate.renewInvite()
         let board = Board()
         // Volunteers that finish the remaining work do not misbehave.
         board.end()

@@ -68,11 +68,13 @@ final class OutreachLoad: Sendable {
         }
         switch call {
         case .register(let client):
-            let fields: [String: any Encodable] = [
-                "screenName": "Helper", "secret": Self.secret, "invite": operate.directory.invite,
-                "capability": Body.Registration.Capability(byID: true),
-            ]
-            return await send(.PUT, "clients/\(client)", fields, as: client)
+            return await operate.withInvite { invite in
+                let fields: [String: any Encodable] = [
+                    "screenName": "Helper", "secret": Self.secret, "invite": invite,
+                    "capability": Body.Registration.Capability(byID: true),
+                ]
+                return await send(.PUT, "clients/\(client)", fields, as: client)
+            }
         case .lease(let client, let key):
             return await send(.POST, "leases", ["service": OutreachCall.service, "count": 2], as: client, key: key)
         case .report(let client, let lease, let lookUps):

@@ -36,19 +36,20 @@ final class RealVolunteer: Sendable {
         command =
             ["env", "no_proxy=*", cluster.program, "work", "--checker", "builtin:demo", "--speed", "100"]
             + ["--service", Self.service, "--profile", "\(files).json", "--ca", "\(files).pem"]
-            + ["--invite=\(cluster.directory.invite)"] + cluster.directory.all.flatMap { ["--url", $0.url] }
+            + cluster.directory.all.flatMap { ["--url", $0.url] }
         log = "\(files).log"
     }
 
     /// Call it when the fault begins.
     func startSoon() async throws -> String {
         try await Task.sleep(for: Self.startDelay)
-        try start()
+        try await start()
         return "dmcheck work was started"
     }
 
-    private func start() throws {
-        let child = try ChildProcess(command, output: .file(log))
+    private func start() async throws {
+        await operate.renewInvite()
+        let child = try ChildProcess(command + ["--invite=\(operate.directory.invite)"], output: .file(log))
         process.withLock { $0 = child }
     }
 
@@ -56,7 +57,7 @@ final class RealVolunteer: Sendable {
     func expectWork() async throws -> String {
         // A node's certificate may not have been valid by the true time, and then the program refuses to start.
         let hasEnded: Bool = process.withLock { $0?.isRunning != true }
-        if hasEnded, !Files.lines(log).contains("dmcheck: registered") { try start() }
+        if hasEnded, !Files.lines(log).contains("dmcheck: registered") { try await start() }
         defer { stop() }
         let began: ContinuousClock.Instant = .now
         let names: [String] = (0..<Self.users).map { "\(name)_\($0)" }

@@ -8,7 +8,7 @@ import Synchronization
 /// volunteer always lies, and the nodes' own volunteers cannot reach Bluesky.
 final class StrangerLoad: Sendable {
     private enum Role: Int, CaseIterable {
-        case vouched = 2_000_001
+        case vouched = 8_000_001
         case honest, liar, uninvited
 
         var id: String { String(rawValue) }

@@ -106,7 +106,7 @@ actor ChaosCluster {
         guard await isReady(node.endpoint, within: Limits.readySeconds) else {
             throw ChaosError.notSettled("the first node was not ready")
         }
-        directory.invite = try await made.invite()
+        await made.renewInvite()
         return made
     }
 
