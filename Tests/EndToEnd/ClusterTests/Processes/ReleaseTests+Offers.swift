@@ -24,7 +24,7 @@ extension RealNodes.ReleaseTests {
                 for lease in try await vouched.lease(service: "sampled").json["leases"].array {
                     _ = try await vouched.report(lease.id, of: lease.names)
                 }
-                let metrics = try await api.call(.GET, "/metrics").text
+                let metrics = try await api.operate(.GET, "/metrics").text
                 return metrics.contains("dmcheck_known_users") && metrics.contains("dmcheck_client_reliability")
             }
             var offered: [String: String] = [:]
@@ -35,7 +35,7 @@ extension RealNodes.ReleaseTests {
                         operation["parameters"].array.compactMap { $0["name"].string }.joined(separator: " ")
                 }
             }
-            for match in try await api.call(.GET, "/metrics").text.matches(of: /# TYPE (\S+)/) {
+            for match in try await api.operate(.GET, "/metrics").text.matches(of: /# TYPE (\S+)/) {
                 offered["metric \(match.1)"] = ""
             }
             for limit in try await api.operate(.GET, "/v1/limits?limit=1000").json["items"].array {
