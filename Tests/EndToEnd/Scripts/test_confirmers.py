@@ -19,6 +19,13 @@ class Confirmers(Campaign):
         self.finish("people", [self.volunteer(1), self.volunteer(2)])
         wait_until(lambda: "cannot reach Bluesky" in self.said("node", "list"), "the status names the limit")
 
+    def test_a_node_that_works_leaves_too_if_the_limit_lasts(self):
+        self.bluesky.serve = lambda _: (429, {"error": "RateLimitExceeded"})
+        self.start("--work")
+        wait_until(lambda: self.node.items("/v1/clients"), "the node is ready to work")
+        self.add("people", 30)
+        self.finish("people", [self.volunteer(1), self.volunteer(2)])
+
     def test_its_quarantine_outlasts_a_restart(self):
         self.start()
         self.add("first", 10)

@@ -113,7 +113,8 @@ class NodeConfirms(Campaign):
         self.bluesky.is_down = False
         self.add("second", 10)
         self.finish("second", [self.volunteer(3)])
-        self.assertNotIn("cannot reach", self.said("node", "list"))
+        # A node passes its warnings on once a second.
+        wait_until(lambda: "cannot reach" not in self.said("node", "list"), "the status no longer names the outage")
 
     def test_the_other_nodes_go_on_when_one_is_killed(self):
         founder = self.start(name="n1")

@@ -36,8 +36,8 @@ struct OwnVolunteer: Sendable {
     private let pace: Double
     private let logger: Logger
 
-    /// The failures in a row that show an outage. The checker has tried a control account before each. Leaving drops the
-    /// lists that are partly read, so it is more patient if it may be the only volunteer.
+    /// The failures or rate limits in a row that show an outage. The checker has tried a control account before each
+    /// failure. Leaving drops the lists that are partly read, so it is more patient if it may be the only volunteer.
     private var failuresBeforeLeaving: Int { scope == .allWork ? 3 : 1 }
 
     /// - Throws: if the environment has a wrong value.
@@ -180,13 +180,12 @@ struct OwnVolunteer: Sendable {
                 save: { saved?.save($0) ?? true }
             ) { notice, _ in
                 if notice.isWarning { logger.warning("the node's volunteer: \(notice)") }
-                if case .waiting(.window, _) = notice {
-                    logger.info("the node's volunteer: \(notice)")
-                    // Newcomers would wait as long as the rate limit lasts.
-                    if scope == .confirmations { stop.yield() }
+                switch notice {
+                case .waiting(.window, _): logger.info("the node's volunteer: \(notice)")
+                case .checkerFailed: break
+                case .reported: return failures.store(0, ordering: .relaxed)
+                default: return
                 }
-                if case .reported = notice { failures.store(0, ordering: .relaxed) }
-                guard case .checkerFailed = notice else { return }
                 if failures.add(1, ordering: .relaxed).newValue == failuresBeforeLeaving { stop.yield() }
             }
             if scope == .allWork {
