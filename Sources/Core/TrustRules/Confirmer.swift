@@ -66,10 +66,16 @@ package struct Confirmer {
     private let settings: ServiceSettings
     /// Whether a crowd is at work, and no camps. A trusted client is then likely to turn up.
     private let isInCalmCrowd: Bool
+    /// Whether any trusted client may take a spot check at once. That suits lists: one vouched client could not read those
+    /// of a crew in time, and each goes out on its own, so a liar cannot hope that its allies get them all.
+    private let sharesSpotChecks: Bool
 
-    package init(_ client: ClientID, network: Source?, crew: Crew, settings: ServiceSettings, isInCalmCrowd: Bool) {
+    package init(
+        _ client: ClientID, network: Source?, crew: Crew, settings: ServiceSettings, isInCalmCrowd: Bool,
+        sharesSpotChecks: Bool
+    ) {
         (self.client, self.network, self.crew) = (client, network, crew)
-        (self.settings, self.isInCalmCrowd) = (settings, isInCalmCrowd)
+        (self.settings, self.isInCalmCrowd, self.sharesSpotChecks) = (settings, isInCalmCrowd, sharesSpotChecks)
     }
 
     /// - Parameter seconds: how long the results have waited.
@@ -92,7 +98,8 @@ package struct Confirmer {
     /// While a vouched client is at work, only trusted ones confirm. Disputes and spot checks are kept for the vouched.
     private func mayConfirmBesideRoot(_ voters: Voters, mayBeKept: Bool) -> Bool {
         let needsConfirmation: Bool = voters.all.contains { $0.network != nil && !crew.quarantined.contains($0.client) }
-        return !needsConfirmation || crew.trusted.contains(client) && !(mayBeKept && voters.areForRoot(in: crew))
+        let isKept: Bool = mayBeKept && voters.areForRoot(in: crew) && (voters.isDisputed || !sharesSpotChecks)
+        return !needsConfirmation || crew.trusted.contains(client) && !isKept
     }
 
     /// A dispute is kept from newcomers, if a trusted client could settle it.

@@ -26,6 +26,7 @@ struct ConfirmerTests {
         var seconds: Int = 0
         var hasRoot: Bool = false
         var isInCalmCrowd: Bool = false
+        var isList: Bool = false
         var change: @Sendable (inout ServiceSettings) -> Void = { _ in }
     }
 
@@ -61,6 +62,9 @@ struct ConfirmerTests {
         Case("but a trusted client", Request(by: trusted, voters: voters(other), hasRoot: true), true),
         Case("a spot check is kept for the root", Request(by: trusted, voters: spotCheck, hasRoot: true), false),
         Case("until it is late", Request(by: trusted, voters: spotCheck, seconds: 1200, hasRoot: true), true),
+        Case("that of a list is not", Request(by: trusted, voters: spotCheck, hasRoot: true, isList: true), true),
+        Case("yet no newcomer gets it", Request(by: newcomer, voters: spotCheck, hasRoot: true, isList: true), false),
+        Case("a disputed list is kept", Request(by: senior, voters: dispute, hasRoot: true, isList: true), false),
         Case("a liar's user is open to all", Request(by: newcomer, voters: voters(liar), hasRoot: true), true),
         Case("so is a conditional result", Request(by: newcomer, voters: conditional, hasRoot: true), true),
     ]
@@ -73,7 +77,8 @@ struct ConfirmerTests {
         request.change(&settings)
         let confirmer = Confirmer(
             client(request.by), network: Source(rawValue: request.network ?? request.by),
-            crew: Self.crew(hasRoot: request.hasRoot), settings: settings, isInCalmCrowd: request.isInCalmCrowd)
+            crew: Self.crew(hasRoot: request.hasRoot), settings: settings, isInCalmCrowd: request.isInCalmCrowd,
+            sharesSpotChecks: request.isList)
         #expect(confirmer.mayConfirm(request.voters, after: request.seconds) == row.expected)
     }
 

@@ -112,7 +112,8 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
         let isCrowded = try doesCrowdMatter && trust.independentClients(in: service) >= TrustLimits.manyIndependent
         let confirmer = Confirmer(
             order.client, network: order.network, crew: crew, settings: settings,
-            isInCalmCrowd: isCrowded && trust.statuses.contested.isEmpty)
+            isInCalmCrowd: isCrowded && trust.statuses.contested.isEmpty,
+            sharesSpotChecks: service.schema == .users && context.version.includes(.safeDefaults))
         var offers: [Offer] = []
         var room = limit
         for entry in entries {
