@@ -60,8 +60,11 @@ extension String {
 }
 
 /// A spreadsheet runs a cell of CSV that looks like a formula. A leading `'` keeps it text.
+///
+/// A spreadsheet that splits on `;` does not see the quotation marks around a cell between commas. For it, a cell also
+/// begins after each `;`, tab and line end inside the text, so those places get the mark too.
 enum FormulaGuard {
-    /// Whether a text gets the mark. So does one that looks marked already, since reading takes one mark off.
+    /// Whether a text gets the leading mark. So does one that looks marked already, since reading takes one mark off.
     static func isNeeded(for text: String) -> Bool {
         guard let first = text.utf8.first(where: { $0 != .apostrophe }) else { return false }
         var rest: String { String(text.unicodeScalars.drop { $0 == "'" }) }
@@ -73,7 +76,32 @@ enum FormulaGuard {
         }
     }
 
+    static func added(to text: String) -> String {
+        let inner: String = text.utf8.contains(where: isBreak) ? changingInnerMarks(of: text, adds: true) : text
+        return isNeeded(for: text) ? "'" + inner : inner
+    }
+
     static func removed(from text: String) -> String {
-        text.utf8.first == .apostrophe && isNeeded(for: text) ? String(text.unicodeScalars.dropFirst()) : text
+        guard text.utf8.contains(.apostrophe) else { return text }
+        let inner: String = changingInnerMarks(of: text, adds: false)
+        return inner.utf8.first == .apostrophe && isNeeded(for: inner)
+            ? String(inner.unicodeScalars.dropFirst()) : inner
+    }
+
+    private static func isBreak(_ byte: UInt8) -> Bool {
+        byte == UInt8(ascii: ";") || byte == .tab || byte == .lineFeed || byte == .carriageReturn
+    }
+
+    private static func changingInnerMarks(of text: String, adds: Bool) -> String {
+        var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
+        var bytes: [UInt8] = []
+        while let byte = rest.popFirst() {
+            bytes.append(byte)
+            guard isBreak(byte), let next = rest.first(where: { $0 != .apostrophe && $0 != .quote }),
+                "=+-@".utf8.contains(next)
+            else { continue }
+            if adds { bytes.append(.apostrophe) } else if rest.first == .apostrophe { rest.removeFirst() }
+        }
+        return String(decoding: bytes, as: UTF8.self)
     }
 }

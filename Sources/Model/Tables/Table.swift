@@ -188,6 +188,9 @@ package struct TableRow: Hashable, Sendable {
     package var invalid: InvalidRow?
     /// Whether the account cell does not match the rest of its column, so that ``user`` may be an unrelated account.
     package var isDoubtful: Bool = false
+    /// Whether the row has a name and an id that may not belong together: the id is from a column of the owner's that
+    /// the user has not named, or an earlier check has doubted it. See ``IDDoubt``.
+    package internal(set) var hasUnprovenID: Bool = false
     /// The row's formatting; `nil` if it has the default formatting, or if the file is not a workbook.
     package var look: RowLook?
     /// The values that the row's empty cells display because they are merged with a cell above. They are not in

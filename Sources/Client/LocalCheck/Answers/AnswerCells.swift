@@ -10,7 +10,12 @@ import Values
 struct AnswerCells {
     /// What `--only` and `--except` decide about an answer. Of a row's answers, the highest counts.
     enum Choice: Int, Comparable, Codable {
-        case unwanted, doubtful, wanted, excepted
+        case unwanted
+        /// The filter keeps the row, but this column has no account in it.
+        case empty
+        /// The answer is wanted, but one of its flags keeps it off a work list.
+        case unsure
+        case wanted, excepted
 
         static func < (lhs: Choice, rhs: Choice) -> Bool { lhs.rawValue < rhs.rawValue }
     }
@@ -19,13 +24,15 @@ struct AnswerCells {
     let cells: [Cell?]
     /// The choice if the account were not marked.
     var choice: Choice
+    /// The flag that makes the choice `unsure`.
+    var unsureFlag: AnswerFlag?
     /// Whether `--only` or `--not-contacted` must leave the row out, whatever its answers are.
     let isMarked: Bool
     var isContacted: Bool = false
     /// Whether a look-up has found the account gone or opted out.
     var hidesProfile: Bool = false
-    /// The id of the account that the cells are about, if it is known.
-    var account: AccountID?
+    /// The account that the cells are about.
+    var account: NamedAccount?
 }
 
 extension AnswerCells {
@@ -60,15 +67,17 @@ extension AnswerCells {
         var written: [Cell?] = row.table.replacements(cells)
         for place in unchanged { written[place] = nil }
         // Marks and ticks count for the whole row, so they are applied when its columns of accounts come together.
-        let choice: Choice =
-            switch filter.omission(of: answered) {
-            case nil, .marked, .contacted, .contactedElsewhere: .wanted
-            case .doubtful: .doubtful
-            case .otherAnswer: .unwanted
-            }
+        var choice: Choice = answered.answer == nil ? .empty : .wanted
+        var unsureFlag: AnswerFlag?
+        switch filter.omission(of: answered) {
+        case nil, .marked, .contacted, .contactedElsewhere, .repeated: break
+        case .flagged(let flag): (choice, unsureFlag) = (.unsure, flag)
+        case .otherAnswer: choice = .unwanted
+        }
         self.init(
-            cells: written, choice: choice, isMarked: filter.reasonNotToWrite(to: answered) == .marked,
-            hidesProfile: answered.answer?.isAbsent == true, account: answered.answer?.user.accountID)
+            cells: written, choice: choice, unsureFlag: unsureFlag,
+            isMarked: filter.reasonNotToWrite(to: answered) == .marked, hidesProfile: answered.answer?.isAbsent == true,
+            account: answered.answer?.user)
     }
 
     /// Whether the file has the last change of the verdict, in cells that are incomplete or cannot be read.
@@ -84,8 +93,10 @@ final class AnswerQueue {
         let texts: [String?]
         let numberColumns: [Int]
         let choice: AnswerCells.Choice
+        let unsureFlag: String?
         let isMarked: Bool
         let isContacted: Bool
+        let name: String?, id: String?
     }
 
     private let file: ScratchFile
@@ -99,7 +110,8 @@ final class AnswerQueue {
             Stored(
                 texts: row.cells.map { $0?.text },
                 numberColumns: row.cells.indices.filter { row.cells[$0]?.kind == .number }, choice: row.choice,
-                isMarked: row.isMarked, isContacted: row.isContacted)
+                unsureFlag: row.unsureFlag?.rawValue, isMarked: row.isMarked, isContacted: row.isContacted,
+                name: row.account?.screenName.folded, id: row.account?.accountID?.text)
         }
         let start: Int = file.size
         try file.write(Array(JSONEncoder().encode(stored)))
@@ -114,6 +126,11 @@ final class AnswerQueue {
         guard let row = loaded.popFirst() else { preconditionFailure("all columns of accounts have the same rows") }
         var cells: [Cell?] = row.texts.map { $0.map { Cell($0) } }
         for column in row.numberColumns { cells[column]?.kind = .number }
-        return AnswerCells(cells: cells, choice: row.choice, isMarked: row.isMarked, isContacted: row.isContacted)
+        let id: AccountID? = row.id.flatMap { AccountID($0) }
+        let name: ScreenName? = row.name.flatMap { ScreenName($0) }
+        return AnswerCells(
+            cells: cells, choice: row.choice, unsureFlag: row.unsureFlag.flatMap(AnswerFlag.init(rawValue:)),
+            isMarked: row.isMarked, isContacted: row.isContacted,
+            account: name.map { NamedAccount(screenName: $0, accountID: id) })
     }
 }

@@ -23,6 +23,10 @@ struct CheckInput: Sendable {
     private(set) var hasPaidAnswers: Bool = false
     /// The lines that have the flag `doNotContact`, and those that have `contactedElsewhere`.
     private(set) var markedLines: [Int] = [], linesContactedElsewhere: [Int] = []
+    /// Why no work list can be made of the file.
+    private(set) var unknownFlag: TableError?
+    /// Whether a row has an id that may not belong to its name.
+    private(set) var hasUnprovenIDs: Bool = false
     /// The number of rows that an update adds.
     private(set) var newRows: Int = 0
     /// Identifies the download of an update, and the rows that are left out, so that work for other rows is not resumed.
@@ -69,6 +73,8 @@ struct CheckInput: Sendable {
         var byPlatform: [Platform: Int] = [:]
         var found: (rows: Int, hasPaid: Bool, marked: [Int], elsewhere: [Int]) = (0, false, [], [])
         var undated: TableRow?
+        var withUnknownFlag: TableRow?
+        var hasUnprovenIDs: Bool = false
         var held: HeldRows? = holdsRows ? HeldRows(ofFile: source.file) : nil
         do {
             let copy: ScratchFile = try first?.file ?? .nameless(in: scratchFolder)
@@ -89,6 +95,8 @@ struct CheckInput: Sendable {
                 found.marked += rows.filter { $0.lasting.marks.contains(.doNotContact) }.map(\.line)
                 found.elsewhere += rows.filter { $0.isContactedElsewhere(alsoBy: flagColumns) }.map(\.line)
                 undated = undated ?? rows.first(where: Self.hasUndatedPaidAnswer)
+                withUnknownFlag = withUnknownFlag ?? rows.first { $0.unknownFlag != nil }
+                hasUnprovenIDs = hasUnprovenIDs || rows.contains(where: \.hasUnprovenID)
                 found.hasPaid = found.hasPaid || rows.contains(where: Self.hasPaidAnswer)
                 for user in rows.compactMap(\.user) { byPlatform[user.screenName.platform, default: 0] += 1 }
                 held?.append(rows)
@@ -101,6 +109,8 @@ struct CheckInput: Sendable {
         }
         digest = first?.digest ?? hash.finalize()
         self.byPlatform = byPlatform
+        self.hasUnprovenIDs = hasUnprovenIDs
+        unknownFlag = withUnknownFlag.map { TableError.unknownFlag($0.unknownFlag ?? "", line: $0.line) }
         heldRows = held?.batches
         self.undated = undated.map { ($0.line, $0.earlier?.checkedAt ?? "") }
         (rows, hasPaidAnswers, markedLines, linesContactedElsewhere) = found

@@ -11,29 +11,24 @@ struct CheckOutput: Sendable {
     /// Gives the answer for the next row of one column of accounts. Columns count from 0, in the order of `--column`.
     typealias Answer = (_ column: Int, InputRow) async throws -> AnswerRow
 
-    /// What was left out of the table, and how much remains.
+    /// What was left out of the table.
     struct Omissions {
-        /// Rows with a wanted answer that `--only` has dropped.
-        var doubtful: Int = 0, marked: Int = 0
-        /// Rows with a wanted answer that were contacted. Only `--not-contacted` drops them.
-        var contacted: Int = 0
-        /// Rows that only their look-up has shown to be excluded.
-        var excepted: Int = 0
+        var rows: RowSelection
         /// Newcomers whose name or bio the file's code page cannot represent.
         var texts: Int = 0
-        /// The rows of a new table; `nil` for any other output.
+        /// The length of a new table; `nil` for any other output.
         var remaining: Int?
-        /// The rows of a filtered table that have the account of an earlier row, in the first column of accounts.
-        var repeated: Int = 0
-        /// The account of the first such row.
-        var firstRepeated: AccountID?
+        /// The first rows of the table, for the first column of accounts.
+        var firstRows: [AnswerRow] = []
     }
+
+    /// A row with its answers for every column of accounts, and the answer of the first column as it was found.
+    private typealias AnsweredRow = (given: InputRow, answers: [AnswerCells], first: AnswerRow)
 
     /// The rows that are written together. Each is copied several times on its way, so this bounds the memory.
     private static let rowsPerWrite: Int = 200
-    /// How many accounts are remembered to find repeated rows. This bounds the memory, and nobody writes to more people
-    /// by hand.
-    private static let mostRemembered: Int = 100_000
+    /// How many rows a terminal shows of a long table.
+    private static let shownRows: Int = 20
 
     private let plan: CheckPlan
     /// The file, as it was read for each column of accounts.
@@ -64,6 +59,7 @@ struct CheckOutput: Sendable {
         self.inputs = inputs
         self.exclusions = exclusions
         contacted = plan.filter.leavesRowsOut ? try await ContactMarks(contactedIn: inputs, for: plan) : ContactMarks()
+        try await exclusions.requireNoStray(in: inputs)
         self.keptColumns = keptColumns
         sets = Self.answerHeadings(for: inputs.map(\.layout), beside: keptColumns.map { layout.headings[$0] }, plan)
         format = plan.isLikeInput ? nil : plan.tableFormat
@@ -189,23 +185,15 @@ struct CheckOutput: Sendable {
 
     // MARK: Writing
 
-    /// Whether the options keep a row with this answer.
-    func keeps(_ row: InputRow, with answered: AnswerRow) -> Bool {
-        guard plan.filter.keeps(answered), !exclusions.cover(answered.answer) else { return false }
-        return !plan.filter.notContacted || !contacted.cover(row, as: answered.answer)
-    }
-
     func write(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws -> Omissions {
         if isForReading {
-            var answers: [AnswerRow] = []
-            try await input.forEachBatch { rows in
-                for row in rows { answers.append(try await answer(0, row)) }
+            var omissions = Omissions(rows: RowSelection(plan.filter))
+            var shown: [AnswerRow] = []
+            try await forEachBatch(answer: answer) { rows in
+                for row in rows where omissions.rows.keeps(row.answers) { shown.append(row.first) }
             }
-            let shown: [AnswerRow] = answers.filter { !exclusions.cover($0.answer) }
-            try await write(Array(ReadableAnswers(to: plan.source).text(of: shown.filter(plan.filter.keeps)).utf8))
-            return Omissions(
-                doubtful: shown.count { plan.filter.omission(of: $0) == .doubtful },
-                excepted: answers.count - shown.count)
+            try await write(Array(ReadableAnswers(to: plan.source).text(of: shown).utf8))
+            return omissions
         }
         if let format { return try await writeNewTable(format, answer: answer, to: write) }
         return try await writeCopy(answer: answer, to: write)
@@ -225,9 +213,10 @@ struct CheckOutput: Sendable {
 
     private func writeCopy(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws -> Omissions {
         let copy: AnsweredCopy = try await makeCopy()
-        var omissions = Omissions()
+        var omissions = Omissions(rows: RowSelection(plan.filter))
         try await forEachBatch(answer: answer) { rows in
-            for (row, answers) in rows {
+            for (row, answers, first) in rows {
+                if omissions.firstRows.count < Self.shownRows { omissions.firstRows.append(first) }
                 let cells: [Cell?] = answers.flatMap(\.cells)
                 guard row.isNewcomer else {
                     try await copy.add(cells, to: row.table, write)
@@ -254,33 +243,14 @@ struct CheckOutput: Sendable {
         let writer = try TableWriter(
             format, headings: headings, accountColumns: accountColumns, scratchFolder: input.options.scratchFolder)
         let counts: CountColumns? = format == .xlsx && input.layout.shape.isText ? try await countColumns() : nil
-        var omissions = Omissions(remaining: 0)
-        var offered: Set<AccountID> = []
+        var omissions = Omissions(rows: RowSelection(plan.filter))
         try await forEachBatch(answer: answer) { rows in
             var cells: [[Cell]] = []
             var looks: [RowLook?] = []
-            for (given, answers) in rows {
+            for (given, answers, first) in rows where omissions.rows.keeps(answers) {
+                if omissions.firstRows.count < Self.shownRows { omissions.firstRows.append(first) }
                 var row: TableRow = given.table
                 if plan.filter.leavesRowsOut || !exclusions.isEmpty { row.mergedValues.fill(&row.cells, &row.look) }
-                let choice: AnswerCells.Choice? = answers.map(\.choice).max()
-                if choice == .doubtful { omissions.doubtful += 1 }
-                if choice == .excepted { omissions.excepted += 1 }
-                guard choice == .wanted else { continue }
-                guard !answers.contains(where: \.isMarked) else {
-                    omissions.marked += 1
-                    continue
-                }
-                if answers.contains(where: \.isContacted) {
-                    omissions.contacted += 1
-                    if plan.filter.notContacted { continue }
-                }
-                if plan.filter.leavesRowsOut, let account = answers[0].account {
-                    if offered.contains(account) {
-                        omissions.repeated += 1
-                        omissions.firstRepeated = omissions.firstRepeated ?? account
-                    }
-                    if offered.count < Self.mostRemembered { offered.insert(account) }
-                }
                 // The name and the bio are those of the page, which was read before the look-up.
                 if input.isOfPages, answers[0].hidesProfile { row.cells = Array(row.cells.prefix(1)) }
                 let own: [Cell] = counts?.withNumbers(row.cells) ?? row.cells
@@ -291,10 +261,10 @@ struct CheckOutput: Sendable {
                 }
                 looks.append(row.look)
             }
-            omissions.remaining? += cells.count
             try await write(writer.add(cells, looks: looks))
         }
         try await writer.finish(write)
+        omissions.remaining = omissions.rows.kept
         return omissions
     }
 
@@ -310,11 +280,10 @@ struct CheckOutput: Sendable {
     }
 
     /// Reads the file, and passes on each row with its answers for every column of accounts.
-    private func forEachBatch(answer: Answer, _ body: ([(InputRow, [AnswerCells])]) async throws -> Void) async throws {
+    private func forEachBatch(answer: Answer, _ body: ([AnsweredRow]) async throws -> Void) async throws {
         let columns: [[AnswerColumn]] = sets.map(\.answerColumns)
         let keepsPlaces: [Bool] = sets.map { format == nil && !$0.hasOtherQuestions }
-        func cells(_ column: Int, _ row: InputRow) async throws -> AnswerCells {
-            let answered: AnswerRow = try await answer(column, row)
+        func cells(_ column: Int, _ row: InputRow, _ answered: AnswerRow) -> AnswerCells {
             var cells = AnswerCells(
                 answered, to: row, in: columns[column], keepsPlaces: keepsPlaces[column], filter: plan.filter)
             if exclusions.cover(answered.answer) { cells.choice = .excepted }
@@ -326,16 +295,16 @@ struct CheckOutput: Sendable {
             let queue = try AnswerQueue(in: input.options.scratchFolder)
             try await other.forEachBatch { rows in
                 var batch: [AnswerCells] = []
-                for row in rows { batch.append(try await cells(column, row)) }
+                for row in rows { batch.append(cells(column, row, try await answer(column, row))) }
                 try queue.append(batch)
             }
             queues.append(queue)
         }
         try await input.forEachBatch { rows in
-            var batch: [(InputRow, [AnswerCells])] = []
+            var batch: [AnsweredRow] = []
             for row in rows {
-                let first: AnswerCells = try await cells(0, row)
-                batch.append((row, try [first] + queues.map { try $0.next() }))
+                let first: AnswerRow = try await answer(0, row)
+                batch.append((row, try [cells(0, row, first)] + queues.map { try $0.next() }, first))
                 if batch.count == Self.rowsPerWrite { try await body(exchange(&batch, with: [])) }
             }
             if !batch.isEmpty { try await body(batch) }

@@ -47,8 +47,8 @@ struct CheckSummary: Encodable, Sendable {
     private var notRenewed: Int = 0
     /// The kept accounts, as hashes of their names to save memory.
     private var keptAccounts: Set<Int> = []
-    /// The answered rows that have a name and an id, and how many of them were not found or were renamed.
-    private var byID: Int = 0, doubtfulByID: Int = 0
+    /// The rows that are doubtful because most ids of the file do not lead to their names.
+    var doubtfulIDs: Int = 0
     /// The edges of the graph.
     private(set) var follows: Int?
     /// The lists that `--depth` asks for and that were not read.
@@ -56,8 +56,6 @@ struct CheckSummary: Encodable, Sendable {
     var output: String?
     /// The length of the table, if an option may have left rows out.
     var rowsWritten: Int?
-    /// The unmarked rows with a word of the owner's in `flags`, which may be meant as a refusal, and the first such words.
-    private var withOwnFlags: Int = 0, firstOwnFlags: String?
     let graph: String?
     /// Why answers are missing, and what to do.
     var remarks: [String] = []
@@ -65,15 +63,15 @@ struct CheckSummary: Encodable, Sendable {
     var advice: String?
     /// What was wrong with the earlier table, and what could not be written.
     var notes: [String] = []
-    private(set) var warning: String?
-    /// The rows with a wanted answer that `--only` has left out because they are doubtful.
-    var doubtfulLeftOut: Int = 0
+    /// The rows with a wanted answer that a work list has left out, by the flag that is the reason.
+    private var flaggedLeftOut: [String: Int] = [:]
+    private var doubtfulLeftOut: Int = 0
     /// The same for rows that are marked `doNotContact`.
-    var doNotContactLeftOut: Int = 0
+    private var doNotContactLeftOut: Int = 0
     /// The rows that `--not-contacted` has left out as contacted, or else the contacted rows that `--only` has kept.
-    var contactedLeftOut: Int?, contacted: Int?
-    /// The copy of the table that `-o` has replaced, if that had cells which would be lost.
-    var oldTable: String?
+    private var contactedLeftOut: Int?, contacted: Int?
+    /// The same for the rows that have the account of an earlier row.
+    private var repeatedLeftOut: Int?, repeated: Int?
     /// What the user must not overlook, and therefore stands last.
     var closingWarnings: [String]
     private let hasExceptions: Bool
@@ -90,10 +88,10 @@ struct CheckSummary: Encodable, Sendable {
 
     private enum CodingKeys: CodingKey {
         case column, reading, accounts, byQuestion, coverage, rows, invalid, notChecked, uncheckedWithID, failed
-        case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice, warning
-        case group, withoutDetails, byCanWrite, byWhy, doubtfulLeftOut, otherColumns
-        case doNotContactLeftOut, exceptLeftOut, roundedIDs, notes, contactedLeftOut, contacted, oldTable,
-            closingWarnings
+        case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice
+        case group, withoutDetails, byCanWrite, byWhy, doubtfulLeftOut, flaggedLeftOut, otherColumns, doubtfulIDs
+        case doNotContactLeftOut, exceptLeftOut, roundedIDs, notes, contactedLeftOut, contacted, repeatedLeftOut
+        case repeated, closingWarnings
     }
 
     init(_ plan: CheckPlan, of file: SourceFile, layout: TableLayout, dataset: Dataset?) {
@@ -118,10 +116,6 @@ struct CheckSummary: Encodable, Sendable {
         output = plan.output == "-" ? nil : plan.output
         graph = plan.graph
     }
-
-    private static let wrongIDs: String =
-        "looked up by id, most accounts are renamed or nonexistent, so the file's ids may belong to other people; "
-        + "if they are not the platform's ids, give --id-column none to look up the names"
 
     private static let roundedIDRemedy: String =
         "type the present name into such a row, and empty its accountID and currentName"
@@ -154,10 +148,22 @@ struct CheckSummary: Encodable, Sendable {
         listSkipped += graph.skippedLists
     }
 
-    mutating func countOwnFlags(of row: TableRow) {
-        guard !row.lasting.words.isEmpty else { return }
-        withOwnFlags += 1
-        if firstOwnFlags == nil { firstOwnFlags = row.lasting.words.joined(separator: " ") }
+    /// Counts the rows that the options have left out of a new table.
+    mutating func count(_ omissions: CheckOutput.Omissions, of input: CheckInput, for plan: CheckPlan) {
+        let rows: RowSelection = omissions.rows
+        if plan.filter.leavesRowsOut || hasExceptions { rowsWritten = omissions.remaining }
+        if hasExceptions { exceptLeftOut = input.excepted + rows.excepted }
+        for (flag, count) in rows.unsure { flaggedLeftOut[flag.rawValue] = count }
+        doubtfulLeftOut = rows.unsure[.doubtful] ?? 0
+        doNotContactLeftOut = rows.marked
+        if plan.filter.notContacted {
+            (contactedLeftOut, repeatedLeftOut) = (rows.contacted, rows.repeated)
+            if RecordColumns(of: input.layout).contacts.isEmpty {
+                closingWarnings.append("--not-contacted found no column contactedAt or contacted in this list")
+            }
+        } else if plan.filter.only != nil {
+            (contacted, repeated) = (rows.contacted, rows.repeated)
+        }
     }
 
     mutating func countRoundedID(isNameTaken: Bool) {
@@ -165,20 +171,11 @@ struct CheckSummary: Encodable, Sendable {
         if isNameTaken { namesTaken += 1 }
     }
 
-    /// - Parameters:
-    ///   - isByID: the file has given the row a name and an id.
-    ///   - isEarlier: the row has the file's answer, because the check has found none.
-    mutating func count(_ row: AnswerRow, isByID: Bool, isEarlier: Bool) {
+    /// - Parameter isEarlier: the row has the file's answer, because the check has found none.
+    mutating func count(_ row: AnswerRow, isEarlier: Bool) {
         rows += 1
         if isEarlier { notRenewed += 1 }
         for flag in row.flags { byFlag[flag.rawValue, default: 0] += 1 }
-        if isByID, !isEarlier, row.answer?.checkedAt != nil {
-            byID += 1
-            if row.answer?.verdict == .nonexistent || !row.flags.isDisjoint(with: [.renamed, .nonexistent]) {
-                doubtfulByID += 1
-            }
-            warning = doubtfulByID * 2 > byID ? Self.wrongIDs : nil
-        }
         if let verdict = row.answer?.verdict { byVerdict[verdict.name, default: 0] += 1 }
         byCanWrite?.count(row.reach.canWrite)
         if let why = row.reach.why { byWhy?[why.rawValue, default: 0] += 1 }
@@ -337,23 +334,33 @@ extension CheckSummary {
 
     private var fileFacts: [Fact] {
         let edges: String? = graph.flatMap { graph in follows.map { "\(graph), with \(Wording.count($0, "follow"))" } }
-        let leftOut: [String] = [
-            exceptLeftOut.map { "\(Wording.count($0, "row")) by --except" },
-            contactedLeftOut.map { "\(Wording.count($0, "row")) already contacted" },
-            doNotContactLeftOut > 0 ? "\(Wording.count(doNotContactLeftOut, "row")) flagged doNotContact" : nil,
-            doubtfulLeftOut > 0
-                ? "\(Wording.count(doubtfulLeftOut, "doubtful row")); run it without --only to see them" : nil,
-        ].compactMap(\.self)
+        let leftOut: [String] =
+            [
+                exceptLeftOut.map { "\(Wording.count($0, "row")) by --except" },
+                contactedLeftOut.map { "\(Wording.count($0, "row")) already contacted" },
+                repeatedLeftOut.flatMap { $0 > 0 ? Wording.count($0, "repeated row") : nil },
+                doNotContactLeftOut > 0 ? "\(Wording.count(doNotContactLeftOut, "row")) flagged doNotContact" : nil,
+            ].compactMap(\.self) + unsureRows
         let table: String = [output, rowsWritten.map { Wording.count($0, "row") }].compactMap(\.self).joined(
             separator: ", with ")
         return Self.line(of: [("answers", table), ("graph", edges ?? ""), ("note", advice ?? "")])
             + Self.line(of: [("left out", leftOut.joined(separator: ", "))]) + contactFacts + notes.map { ("note", $0) }
     }
 
+    private var unsureRows: [String] {
+        let counts: [String] = AnswerFlag.allCases.compactMap { flag in
+            flaggedLeftOut[flag.rawValue].map { Wording.count($0, "\(flag.rawValue) row") }
+        }
+        let options: String = contactedLeftOut == nil ? "--only" : "--only and --not-contacted"
+        return counts.isEmpty ? [] : ["\(counts.joined(separator: ", ")); run it without \(options) to see them"]
+    }
+
     private var contactFacts: [Fact] {
-        guard let contacted, contacted > 0 else { return [] }
-        let rows: String = "\(Wording.count(contacted, "row")) of the table \(contacted == 1 ? "was" : "were")"
-        return [("note", "\(rows) already contacted; --not-contacted leaves such rows out")]
+        [(contacted ?? 0, "already contacted"), (repeated ?? 0, "about the account of an earlier row")].compactMap {
+            (count: Int, what: String) -> Fact? in
+            let rows: String = "\(Wording.count(count, "row")) of the table \(count == 1 ? "was" : "were")"
+            return count > 0 ? ("note", "\(rows) \(what); --not-contacted leaves such rows out") : nil
+        }
     }
 
     private var warningFacts: [Fact] {
@@ -376,17 +383,16 @@ extension CheckSummary {
             let remedy: String = "if you have corrected such a name, clear its checkedAt to have it looked up"
             facts.append(("note", "an earlier check found no account for \(keptWithoutID) of the kept rows; \(remedy)"))
         }
-        if let firstOwnFlags {
-            let note: String =
-                "your own words in flags, such as \(TableError.quoted(firstOwnFlags)), have no effect "
-                + "(\(Wording.count(withOwnFlags, "row"))); to record a refusal, type doNotContact"
-            facts.append(("note", note))
-        }
         if roundedIDs > 0 {
             let remedy: String = "if the account was renamed, \(Self.roundedIDRemedy)"
             facts.append(("ids", "still rounded in \(Wording.count(roundedIDs, "row")); \(remedy)"))
         }
-        if let warning { facts.append(("warning", warning)) }
+        if doubtfulIDs > 0 {
+            let cause: String =
+                "\(Wording.count(doubtfulIDs, "row")), because most ids belong to other names or to nobody; "
+                + "--id-column none looks up the names, and --id-column with the heading of the ids trusts them"
+            facts.append(("doubtful", cause))
+        }
         return facts
     }
 

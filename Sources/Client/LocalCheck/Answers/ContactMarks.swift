@@ -23,24 +23,39 @@ struct ContactMarks: Sendable {
         try await spread(in: inputs)
     }
 
-    /// Those who have a `contactedAt`, or the flag `contactedElsewhere`.
+    /// Those who have a tick in a column of contacts, or the flag `contactedElsewhere`.
+    ///
+    /// - Throws: if the file does not tell for certain whom the filter must leave out.
     init(contactedIn inputs: [CheckInput], for plan: CheckPlan) async throws {
         for input in inputs where !input.isOfPages {
             lines.formUnion(input.linesContactedElsewhere)
-            let columns: [Int] = input.layout.contactedColumns
-            guard !columns.isEmpty else { continue }
-            let cells = ContactedCells(in: columns, headings: input.layout.headings)
-            do {
-                try await input.forEachBatch(withExcepted: true) { batch in
-                    let rows: [TableRow] = batch.map(\.table)
-                    if plan.filter.notContacted { try cells.requireValues(in: rows) }
-                    lines.formUnion(rows.filter { !$0.isBesideList && cells.showContact(in: $0) }.map(\.line))
-                }
-            } catch let error as TableError {
+            do { try await addContacts(in: input, for: plan.filter) } catch let error as TableError {
                 throw CommandFailure("\(plan.source.name): \(error)")
             }
         }
         try await spread(in: inputs)
+    }
+
+    private mutating func addContacts(in input: CheckInput, for filter: RowFilter) async throws {
+        if filter.isWorkList, let error = input.unknownFlag { throw error }
+        let records = RecordColumns(of: input.layout)
+        let deciding: [Int] = records.marks + (filter.notContacted ? records.contacts : [])
+        // Without a column of contacts, the owner may keep them under another heading.
+        let similar: String? =
+            filter.notContacted && records.contacts.isEmpty
+            ? try ContactColumns(of: input.layout).suggestion(in: input.layout) : nil
+        let unread: Int? = similar.flatMap { input.layout.headings.firstIndex(of: $0) }
+        guard !deciding.isEmpty || !records.contacts.isEmpty || unread != nil else { return }
+        try await input.forEachBatch(withExcepted: true) { batch in
+            let rows: [TableRow] = batch.map(\.table).filter { !$0.isBesideList }
+            try records.requireValues(in: rows, columns: deciding)
+            lines.formUnion(rows.filter { records.contact(in: $0) != .no }.map(\.line))
+            guard let similar, let unread, rows.contains(where: { $0.tick(in: unread) != .no }) else { return }
+            throw TableError(
+                "--not-contacted reads only a column contactedAt or contacted, and it has none; if "
+                    + "\(TableError.quoted(similar)) records your contacts, head it contactedAt, and otherwise add an "
+                    + "empty column contactedAt")
+        }
     }
 
     /// Finds the accounts of the lines that are known so far.

@@ -65,8 +65,6 @@ extension TableRow {
 }
 
 extension TableLayout {
-    var contactedColumns: [Int] { columns(headed: "contactedAt") }
-
     /// Whether `--update` or a dataset has kept this table in line with a group.
     var hasGroupColumns: Bool { shape.answerColumns.contains { $0.condition == .group } }
 

@@ -9,6 +9,8 @@ import struct CheckClient.AccountProfile
 
 /// Gives each row of a check the answer that wins among its `AnswerSources`, with its membership, reach and flags.
 struct RowAnswers {
+    private typealias Winner = AnswerSources<AccountAnswer>.Winner
+
     private let plan: CheckPlan
     private let input: CheckInput
     private let answers: KeptAnswers
@@ -18,13 +20,15 @@ struct RowAnswers {
     private let exclusions: Exclusions
     private var stored: CheckDatasets.Rows
     private var number: Int = 0
+    private var idDoubt = IDDoubt()
     /// The accounts that only their look-up has shown to be excluded.
     private(set) var exceptedAccounts: AccountSet = AccountSet()
 
+    /// - Throws: if the look-ups have shown that an exclusion may miss somebody.
     init(
         _ plan: CheckPlan, for input: CheckInput, from datasets: CheckDatasets, keeping answers: KeptAnswers,
         senders: Senders?, marks: ContactMarks, exclusions: Exclusions, after ending: CheckCrew.Ending
-    ) {
+    ) async throws {
         self.plan = plan
         self.input = input
         self.answers = answers
@@ -33,6 +37,36 @@ struct RowAnswers {
         self.marks = marks
         self.exclusions = exclusions
         stored = CheckDatasets.Rows(of: datasets)
+        guard input.hasUnprovenIDs || exclusions.hasRoundedIDs else { return }
+        var rows = CheckDatasets.Rows(of: datasets)
+        var count: Int = 0
+        var doubt = IDDoubt()
+        var leftOut: AccountSet = input.exceptedAccounts
+        var remaining: [AccountID] = []
+        // The ids can be judged only by all answers together, so they are read once before any is written.
+        try await input.forEachBatch { batch in
+            for row in batch {
+                let lookedUp: AccountAnswer? = try await rows.row(count).lookedUp?.answer
+                count += 1
+                let found: [AccountAnswer?] = [lookedUp, row.member?.answer, row.table.earlierAnswer]
+                guard let answer = found.compactMap(\.self).first(where: { $0.checkedAt != nil }) else { continue }
+                if let finding = Self.finding(of: answer, about: row.table) { doubt.count(finding) }
+                if exclusions.cover(answer) {
+                    leftOut.insert(KnownAccount(answer))
+                } else if exclusions.hasRoundedIDs, let id = answer.user.accountID {
+                    remaining.append(id)
+                }
+            }
+        }
+        try exclusions.requireSettledIDs(among: remaining, afterLeavingOut: leftOut)
+        idDoubt = doubt
+    }
+
+    /// `nil` unless the row has an unproven id, and the answer tells whose it is.
+    private static func finding(of answer: AccountAnswer, about row: TableRow) -> IDDoubt.Finding? {
+        guard row.hasUnprovenID, let written = row.user?.screenName else { return nil }
+        if answer.verdict == .nonexistent || answer.flags.contains(.nonexistent) { return .nobody }
+        return answer.currentName.map { $0.withoutVariant == written.withoutVariant ? .sameName : .otherName }
     }
 
     /// The answer to the next row.
@@ -44,8 +78,10 @@ struct RowAnswers {
         if isNameTaken, let user = row.table.user {
             lookedUp = AnswerRow(ownCells: row.table.cells, answer: AccountAnswer(user: user, flags: [.notChecked]))
         }
-        var (answered, isEarlier) = try winningAnswer(
-            to: row, lookedUp: lookedUp.map(flaggingFailure), isNameTaken: isNameTaken, counting: &summary)
+        let ended: AnswerRow? = lookedUp.map(flaggingFailure)
+        let winner: Winner = sources(of: row, lookUp: ended?.answer, isNameTaken: isNameTaken).winner
+        var (answered, isEarlier) = try answer(of: winner, to: row, lookedUp: ended, counting: &summary)
+        answered.isOwnCheck = isOwnCheck(winner, of: row.table)
         let ties: Ties? = lookedUp?.ties ?? tiesOnly?.ties ?? row.member?.ties
         setMembership(of: row, in: &answered, lookedUp: lookedUp?.answer, ties: ties)
         if let senders, !isNameTaken {
@@ -61,17 +97,20 @@ struct RowAnswers {
         if row.roundedID != nil, answered.answer?.user.accountID == nil {
             summary.countRoundedID(isNameTaken: isNameTaken)
         }
-        if !answered.flags.contains(.doNotContact) { summary.countOwnFlags(of: row.table) }
-        let isByID: Bool = row.table.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false
-        summary.count(answered, isByID: isByID, isEarlier: isEarlier)
+        if answered.answer.map({ hasDoubtfulID(row, $0) }) == true { summary.doubtfulIDs += 1 }
+        summary.count(answered, isEarlier: isEarlier)
         return answered
+    }
+
+    private func hasDoubtfulID(_ row: InputRow, _ answer: AccountAnswer) -> Bool {
+        idDoubt.isRaised && Self.finding(of: answer, about: row.table) ?? .sameName != .sameName
     }
 
     /// Sets the flags that depend on the file, and not on the platform.
     private func withFlags(of row: InputRow, _ found: AccountAnswer) -> AccountAnswer {
         var answer: AccountAnswer = found
         answer.flags.remove(.doubtful)
-        if row.table.isDoubtful { answer.flags.insert(.doubtful) }
+        if row.table.isDoubtful || hasDoubtfulID(row, found) { answer.flags.insert(.doubtful) }
         answer.flags.formUnion(row.table.lasting.marks)
         if marks.cover(row, as: answer) { answer.flags.insert(.doNotContact) }
         if let written = row.table.formerName ?? row.table.user?.screenName, !written.isID,
@@ -84,15 +123,15 @@ struct RowAnswers {
 
     /// - Parameter lookedUp: the row as the node has it. A row that needs no look-up is not in the node.
     /// - Returns: also whether the earlier table stands in for a look-up that is incomplete.
-    private func winningAnswer(
-        to row: InputRow, lookedUp: AnswerRow?, isNameTaken: Bool, counting summary: inout CheckSummary
+    private func answer(
+        of winner: Winner, to row: InputRow, lookedUp: AnswerRow?, counting summary: inout CheckSummary
     ) throws -> (row: AnswerRow, isEarlier: Bool) {
         let table: TableRow = row.table
         func saved() throws -> AnswerRow { try verified(lookedUp, against: table) }
         func answered(_ answer: AccountAnswer?, profile: AccountProfile?) throws -> AnswerRow {
             AnswerRow(ownCells: try saved().ownCells, answer: answer, profile: profile)
         }
-        switch sources(of: row, lookUp: lookedUp?.answer, isNameTaken: isNameTaken).winner {
+        switch winner {
         case .lookUp: return (try saved(), isEarlier: false)
         case .lookUpWithoutPage: return (try answered(lookedUp?.answer, profile: nil), isEarlier: false)
         case .lookUpWithPageVerdict(let answer):
@@ -111,6 +150,16 @@ struct RowAnswers {
             return (kept, isEarlier: false)
         case .earlierAsFallback(let answer):
             return (try answered(answer, profile: table.earlierProfile), isEarlier: true)
+        }
+    }
+
+    /// Whether the verdict was found with the user's own token. An earlier table may be anybody's, unless its column
+    /// `via` names the sender.
+    private func isOwnCheck(_ winner: Winner, of row: TableRow) -> Bool {
+        switch winner {
+        case .lookUp, .lookUpWithoutPage, .lookUpWithPageVerdict, .page: true
+        case .earlier, .earlierAsFallback, .lookUpWithEarlierVerdict:
+            senders?.on(.x).contains { $0.label == row.earlierVia } == true
         }
     }
 

@@ -35,6 +35,12 @@ struct AccountSet: Sendable {
         if let id = account.id { ids.insert(id) } else { namesWithoutID.formUnion(account.names) }
     }
 
+    /// Whether it has an account of one of these names, and nothing shows that the rounded id is another's.
+    func contains(_ account: KnownAccount, roundedTo rounded: RoundedID) -> Bool {
+        account.names.contains(where: namesWithoutID.contains)
+            || contains(account) && ids.contains(where: rounded.fits)
+    }
+
     func contains(_ account: KnownAccount) -> Bool {
         guard let id = account.id else { return account.names.contains(where: names.contains) }
         return ids.contains(id) || account.names.contains(where: namesWithoutID.contains)

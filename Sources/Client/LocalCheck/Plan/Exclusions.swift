@@ -16,8 +16,14 @@ struct Exclusions: Sendable {
     private var hashes: Set<UInt64> = []
     /// What the files and groups have that excludes nobody.
     private var notes: [String] = []
+    /// The cells outside the columns of accounts that may as well be words or web sites. Each matters only if the list
+    /// has its account.
+    private var strays: [ScreenName: (path: String, cell: AccountSearch.Stray)] = [:]
+    /// The rows whose ids are rounded, so that only their names can match.
+    private var rounded: [(path: String, row: AccountSearch.RoundedRow)] = []
 
     var isEmpty: Bool { accounts.isEmpty && hashes.isEmpty }
+    var hasRoundedIDs: Bool { !rounded.isEmpty }
 
     init() {}
 
@@ -30,10 +36,11 @@ struct Exclusions: Sendable {
             switch exception {
             case .file(let path):
                 do { try await add(file: path, on: platforms) } catch let error as TableError {
-                    let advice: String =
-                        error.withoutOptions == error.description
-                        ? ""
-                        : "; copy rows together with their row of headings, or head the column of accounts \"handle\""
+                    let remedy: String =
+                        error.rivalColumns.isEmpty
+                        ? "copy rows together with their row of headings, or head the column of accounts \"handle\""
+                        : "move them into one column, or head a column \"note\" if it is not to be left out"
+                    let advice: String = error.withoutOptions == error.description ? "" : "; \(remedy)"
                     throw CommandFailure("--except \(path): \(error.withoutOptions)\(advice)")
                 }
             case .names(let typed):
@@ -62,14 +69,15 @@ struct Exclusions: Sendable {
             if row.line != AccountSearch.lineOfGuesses { listed.append(account) }
         }
         given.append((path, listed))
-        // If the columns that were read are of no use here, the wrong ones may have been chosen.
-        let isOfNoUse: Bool = !search.platforms.isEmpty && search.platforms.isDisjoint(with: platforms)
-        for stray in search.strays where platforms.contains(stray.name.platform) && (stray.isLikely || isOfNoUse) {
+        for stray in search.strays where platforms.contains(stray.name.platform) {
             guard !accounts.contains(KnownAccount(stray.name)) else { continue }
-            throw TableError(
-                "\(stray.place) has \(TableError.quoted(stray.name.folded)) outside the column of accounts; move it "
-                    + "into the one column headed \(stray.name.platform.definition.title), or head its column "
-                    + "\"note\" if it is not to be left out")
+            if stray.isLikely { throw Self.refusal(of: stray) }
+            if strays[stray.name] == nil { strays[stray.name] = (path, stray) }
+        }
+        let areIDsNumbers: Bool = platforms.contains { $0.definition.idsAreNumbers }
+        for row in search.rounded where areIDsNumbers {
+            guard row.account != nil else { throw Self.refusal(of: row, because: "no name") }
+            rounded.append((path, row))
         }
         let mentioned: [AccountSearch.Stray] = search.mentions.filter {
             platforms.contains($0.name.platform) && !accounts.contains(KnownAccount($0.name))
@@ -81,8 +89,60 @@ struct Exclusions: Sendable {
                     + "left out too; the first is \(TableError.quoted(first.name.id?.text ?? first.name.folded)) in \(first.place)"
             )
         }
-        if isOfNoUse { note("--except \(path) has accounts only on another platform") }
+        if !search.platforms.isEmpty, search.platforms.isDisjoint(with: platforms) {
+            note("--except \(path) has accounts only on another platform")
+        }
         for cell in search.skipped { note("--except \(path) has no account in some cells; the first is in \(cell)") }
+    }
+
+    private static func refusal(of stray: AccountSearch.Stray) -> TableError {
+        TableError(
+            "\(stray.place) has \(TableError.quoted(stray.name.id?.text ?? stray.name.folded)) outside the column of "
+                + "accounts; move it into the one column headed \(stray.name.platform.definition.title), or head its "
+                + "column \"note\" if it is not to be left out")
+    }
+
+    private static func refusal(of row: AccountSearch.RoundedRow, because reason: String) -> TableError {
+        TableError(
+            "\(row.place) has the rounded id \(row.id.text), and \(reason); type the account's present name or its whole "
+                + "id there")
+    }
+
+    /// - Throws: if a row that is not left out has an account that a file names outside its column of accounts.
+    func requireNoStray(in inputs: [CheckInput]) async throws {
+        for input in inputs where !strays.isEmpty {
+            try await input.forEachBatch { rows in
+                for row in rows {
+                    guard let account = row.member.map({ KnownAccount($0.answer) }) ?? KnownAccount(row.table),
+                        let (path, cell) = stray(naming: account)
+                    else { continue }
+                    throw CommandFailure("--except \(path): \(Self.refusal(of: cell))")
+                }
+            }
+        }
+    }
+
+    private func stray(naming account: KnownAccount) -> (path: String, cell: AccountSearch.Stray)? {
+        guard !strays.isEmpty else { return nil }
+        return (account.names + [account.id.map { ScreenName(id: $0) }]).compactMap { $0.flatMap { strays[$0] } }.first
+    }
+
+    /// - Parameter remaining: the ids of the accounts that are not left out.
+    /// - Throws: if one of them fits a rounded id whose name has left nobody out. That account may have been renamed.
+    func requireSettledIDs(among remaining: [AccountID], afterLeavingOut leftOut: AccountSet) throws {
+        let numbers: [UInt64] = remaining.compactMap { UInt64($0.text) }.sorted()
+        for (path, row) in rounded {
+            var (low, high): (Int, Int) = (0, numbers.count)
+            while low < high {
+                let middle: Int = (low + high) / 2
+                if numbers[middle] < row.id.range.lowerBound { low = middle + 1 } else { high = middle }
+            }
+            guard low < numbers.count, row.id.range.contains(numbers[low]), let account = row.account,
+                !leftOut.contains(KnownAccount(account), roundedTo: row.id)
+            else { continue }
+            let reason: String = "its name does not tell whether it means the account \(numbers[low]) of your list"
+            throw CommandFailure("--except \(path): \(Self.refusal(of: row, because: reason))")
+        }
     }
 
     mutating func note(_ text: String) { if !notes.contains(text) { notes.append(text) } }
@@ -97,8 +157,12 @@ struct Exclusions: Sendable {
         return hashes.contains(GroupReading.hash(ofID: id.text))
     }
 
-    /// A look-up may find the id or the name that a row has lacked.
-    func cover(_ answer: AccountAnswer?) -> Bool { !isEmpty && answer.map { cover(KnownAccount($0)) } == true }
+    /// A look-up may find the id or the name that a row has lacked. If that is in a stray cell, it is too late to
+    /// refuse, so the account is left out.
+    func cover(_ answer: AccountAnswer?) -> Bool {
+        guard !isEmpty, let account = answer.map({ KnownAccount($0) }) else { return false }
+        return cover(account) || stray(naming: account) != nil
+    }
 
     /// What the summary says about the exclusions. An account that has matched nobody may be misspelt or renamed.
     func notes(afterLeavingOut leftOut: [AccountSet]) -> [String] {

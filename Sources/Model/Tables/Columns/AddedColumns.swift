@@ -92,6 +92,12 @@ struct AddedColumns {
         }
         if AnswerColumn.reach.contains(where: { positions[$0] != nil }) {
             answer.reach = AnswerColumn.reach.map { $0 == .via ? text($0, record) : word($0, record) }
+            // To take a mark back, its owner empties `why`. The `no` beside it is still the mark's, not the platform's.
+            if positions[.why] != nil, text(.why, record).isEmpty, word(.canWrite, record) == "no",
+                let why = AnswerColumn.reach.firstIndex(of: .why)
+            {
+                answer.reach?[why] = AnswerFlag.doNotContact.rawValue
+            }
         }
         if usesIDs, accountID(in: record) == nil {
             answer.hasLostID = positions[.accountID] == nil || !text(.accountID, record).isEmpty
@@ -102,13 +108,8 @@ struct AddedColumns {
 
     func lastingCells(in record: Record) -> LastingCells {
         let flags = FlagCell(text(.flags, record))
-        var marks: Set<AnswerFlag> = flags.known.intersection(FlagCell.marks)
-        // Without the flags, only the reason still tells of the mark.
-        if positions[.flags] == nil, word(.why, record) == AnswerFlag.doNotContact.rawValue {
-            marks.insert(.doNotContact)
-        }
         return LastingCells(
-            marks: marks, words: flags.otherWords, joinedAt: text(.joinedAt, record),
+            marks: flags.known.intersection(FlagCell.marks), words: flags.otherWords, joinedAt: text(.joinedAt, record),
             leftAt: text(.leftAt, record), groups: cell(.groups, record))
     }
 

@@ -36,10 +36,13 @@ struct FlagCell {
 
 /// The cells among a row's answers that no check can find again. They stay, even if the row's account is corrected.
 package struct LastingCells: Hashable, Sendable {
-    /// `doNotContact`, from any column of flags in the row, and `contactedElsewhere`.
+    /// `doNotContact`, from any column of flags or reasons in the row or from its ``RecordColumns``, and
+    /// `contactedElsewhere`.
     package var marks: Set<AnswerFlag> = []
     /// The owner's words among the flags.
     package var words: [String] = []
+    /// The first such word in any of the row's columns of flags.
+    var unknownWord: String?
     /// As they are written.
     package var joinedAt: String = "", leftAt: String = "", groups: String = ""
 }

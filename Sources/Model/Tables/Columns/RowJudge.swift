@@ -15,7 +15,10 @@ struct RowJudge {
     private var otherIDs: [Int] = []
     /// The headings that would be misread as account names if the header row is repeated in the file.
     private let headingNames: Set<ScreenName>
-    /// The columns of flags, also the owner's and those for another column of accounts. A mark counts in any of them.
+    /// The columns of flags and of reasons, also the owner's and those for another column of accounts. A mark counts in
+    /// any of them.
+    private var markColumns: [Int]
+    /// Those of them that dmcheck has written as flags, or that are headed just `flags`.
     private var flagColumns: [Int]
 
     private static let usualHeadings: [String] = ["screenname", "screen_name", "username", "user_name", "handle"]
@@ -25,6 +28,7 @@ struct RowJudge {
         self.options = options
         form = plan.form
         flagColumns = plan.added?.positions[.flags].map { [$0] } ?? []
+        markColumns = [.flags, .why].compactMap { plan.added?.positions[$0] }
         layout = TableLayout(headings: [], accountColumn: plan.names - (plan.added?.all.count { $0 < plan.names } ?? 0))
         layout.chosen = SharedPlan(plan)
         let words = plan.origin == .objects ? [] : Self.usualHeadings + [plan.header?[plan.names] ?? ""]
@@ -44,7 +48,12 @@ struct RowJudge {
                 "its headings are too long: the limit is \(TableLimits.headingBytes >> 10) KiB for all; shorten them")
         }
         layout.headings.append(text)
-        if AnswerColumn.flags.isNamed(by: text) { flagColumns.append(column) }
+        if AnswerColumn.why.isNamed(by: text) { markColumns.append(column) }
+        if AnswerColumn.flags.isNamed(by: text) {
+            markColumns.append(column)
+            let isPlain: Bool = text.foldedHeading == AnswerColumn.flags.rawValue
+            if isPlain || plan.answerColumns.contains(column) { flagColumns.append(column) }
+        }
         guard plan.origin == .objects, options.choices.column == nil, column != plan.names, column != plan.ids.index
         else { return }
         let heading = Heading(text)
@@ -78,10 +87,17 @@ struct RowJudge {
             row.lasting = added.lastingCells(in: record)
             takeEarlierAnswer(of: record, added, into: &row)
         }
-        if flagColumns.contains(where: { FlagCell(record[$0]).known.contains(.doNotContact) }) {
-            row.lasting.marks.insert(.doNotContact)
+        for column in markColumns {
+            let cell = FlagCell(record[column].answerText)
+            if cell.known.contains(.doNotContact) { row.lasting.marks.insert(.doNotContact) }
+            if row.lasting.unknownWord == nil, flagColumns.contains(column) {
+                row.lasting.unknownWord = cell.otherWords.first
+            }
         }
         if !hasOwnID || row.user?.accountID == nil { applyForm(to: &row, of: record) }
+        if options.choices.idColumn == nil, let user = row.user, user.accountID != nil, !user.screenName.isID {
+            row.hasUnprovenID = hasOwnID || row.earlier?.knownFlags.isSuperset(of: [.doubtful, .renamed]) == true
+        }
         row.takeRole(from: record, plan)
         if row.isBesideList { hasNameWithoutDomain = hadNameWithoutDomain }
         // A line that is not a valid JSON object has no keys, so its text is put in the account column.
@@ -136,7 +152,12 @@ struct RowJudge {
     /// Marks a row as doubtful or invalid if its name does not match the column's form. A row with an id from an
     /// earlier answer is accepted, unless that answer was flagged as doubtful.
     private mutating func applyForm(to row: inout TableRow, of record: Record) {
-        let wasDoubtful: Bool = row.earlier?.knownFlags.contains(.doubtful) == true
+        let flags: Set<AnswerFlag> = row.earlier?.knownFlags ?? []
+        // `--id-column` settles a doubt that was about the row's id.
+        let isSettled: Bool =
+            options.choices.idColumn != nil
+            && (flags.contains(.renamed) || row.earlier?.verdict == Verdict.nonexistent.name)
+        let wasDoubtful: Bool = flags.contains(.doubtful) && !isSettled
         guard let user = row.user, user.accountID == nil && row.earlier?.roundedID == nil || wasDoubtful else { return }
         let fit: ColumnForm.Fit = form.fit(of: user.screenName, in: record, wasDoubtful: wasDoubtful)
         if fit == .doubtful { row.isDoubtful = true } else if fit != .fits { row.invalidate(record[plan.names]) }

@@ -52,10 +52,11 @@ final class WorkbookCopy {
         }
     }
 
-    /// The positions of the accounts, their ids, their flags and their contacts.
+    /// The positions of the accounts, their ids, their flags, their marks and their contacts.
     private static func readColumns(of layout: TableLayout) -> [Int] {
         let keys: [String] = layout.shape.keys
-        return ([layout.accountColumn] + layout.columns(headed: "contactedAt")).map { layout.filePositions[$0] }
+        let records = RecordColumns(of: layout)
+        return ([layout.accountColumn] + records.marks + records.contacts).map { layout.filePositions[$0] }
             + keys.indices.filter { keys[$0] == layout.notes.idColumn || AnswerColumn.flags.isNamed(by: keys[$0]) }
     }
 

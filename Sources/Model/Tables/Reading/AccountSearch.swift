@@ -5,11 +5,19 @@ import Values
 /// the accounts in other cells, because only the caller can tell whether they matter.
 package struct AccountSearch {
     /// A cell outside the columns of accounts that may be an account.
-    package struct Stray {
+    package struct Stray: Sendable {
         package let name: ScreenName
         package let place: String
         /// `false` for what may as well be a word or a web site.
         package let isLikely: Bool
+    }
+
+    /// A row whose id has lost digits, or may have.
+    package struct RoundedRow: Sendable {
+        package let id: RoundedID
+        /// `nil` if the row has nothing else that tells its account.
+        package let account: NamedAccount?
+        package let place: String
     }
 
     /// What one reading of a sheet has found.
@@ -26,12 +34,17 @@ package struct AccountSearch {
         var rejected: [Platform: InvalidRow] = [:]
         var unreadable: InvalidRow?
         var others: [(name: ScreenName, line: Int, weight: Weight)] = []
+        var rounded: [(id: RoundedID, account: NamedAccount?, line: Int)] = []
 
         var heading: Heading { Heading(layout.headings[layout.accountColumn]) }
     }
 
     /// When a cell outside the column of accounts is likely to be an account of the list.
-    private enum Weight { case always, inEmptyRow, never }
+    private enum Weight {
+        case always, inEmptyRow, never
+        /// Under a heading such as `note`, it is only mentioned unless its row is empty.
+        case remark
+    }
 
     /// The line of the rows that stand for a word which only may be an account.
     package static let lineOfGuesses: Int = 0
@@ -39,6 +52,7 @@ package struct AccountSearch {
     /// The platforms of the accounts, and those that the headings of their columns name.
     package private(set) var platforms: Set<Platform> = []
     package private(set) var strays: [Stray] = []
+    package private(set) var rounded: [RoundedRow] = []
     /// The DIDs and handles in the rows that have given no account.
     package private(set) var mentions: [Stray] = []
     /// The first cell of each column that has a harmless text instead of an account.
@@ -125,12 +139,16 @@ package struct AccountSearch {
                         column.unreadable = invalid
                     }
                 }
+                if let id = Self.roundedID(in: row, under: headings, accountColumn: layout.accountColumn) {
+                    column.rounded.append((id, row.user, row.line))
+                }
                 for (position, (cell, heading)) in zip(row.cells, headings).enumerated()
                 where position != layout.accountColumn && layout.headings[position] != layout.notes.idColumn {
-                    // An id beside a name is taken for that account's.
-                    guard let (name, weight) = Self.weigh(cell.text, under: heading), !name.isID || row.user == nil
+                    guard let (name, weight) = Self.weigh(cell.text, under: heading), name != row.user?.screenName
                     else { continue }
-                    if name != row.user?.screenName { column.others.append((name, row.line, weight)) }
+                    // An id beside a name is probably that account's.
+                    let isBesideName: Bool = name.isID && row.user != nil && weight != .remark
+                    column.others.append((name, row.line, isBesideName ? .never : weight))
                 }
             }
         }
@@ -171,9 +189,11 @@ package struct AccountSearch {
         if let row = column.layout.notes.firstInvalid.first(where: { Self.name(in: $0.value) == nil }) {
             skipped.append("row \(row.line)\(place): \(TableError.quoted(row.value))")
         }
+        rounded += column.rounded.map { RoundedRow(id: $0.id, account: $0.account, place: "row \($0.line)\(place)") }
         for (name, line, weight) in column.others {
             let isEmpty: Bool = !all.contains { $0.filled.contains(line) }
-            let isLikely: Bool = weight == .always || weight == .inEmptyRow && isEmpty
+            guard weight != .remark || isEmpty else { continue }
+            let isLikely: Bool = weight == .always || weight != .never && isEmpty
             strays.append(Stray(name: name, place: "row \(line)\(place)", isLikely: isLikely))
         }
     }
@@ -266,13 +286,25 @@ package struct AccountSearch {
             ? nil : AccountCell.account(in: text)
     }
 
+    /// `nil` if the row has an exact id, or none at all.
+    private static func roundedID(in row: TableRow, under headings: [Heading], accountColumn: Int) -> RoundedID? {
+        if let id = row.user?.accountID { return AccountCell.mayBeRounded(id) ? RoundedID(id.text) : nil }
+        guard !row.isBesideList else { return nil }
+        let ofIDs: [Cell] = zip(row.cells, headings).enumerated().filter { column, pair in
+            column == accountColumn || pair.1.meaning == .accountID || pair.1.meaning == .bareID
+                || pair.1.isID(of: headings[accountColumn])
+        }.map(\.element.0)
+        return row.earlier?.roundedID ?? ofIDs.compactMap { RoundedID($0.text) }.first
+    }
+
     /// `nil` unless the whole cell may be an account that belongs to the list.
     private static func weigh(_ text: String, under heading: Heading) -> (ScreenName, Weight)? {
         let shape = CellShape(text)
-        guard shape.isCertain || shape.certainty > 0, let name = name(in: text), !heading.isForeign,
+        guard shape.isCertain || shape.isName, let name = name(in: text), !heading.isForeign,
             !text.contains("/post/"), !text.contains("/status/"), !heading.isOfAnswers
         else { return nil }
-        if shape.isCertain { return (name, heading.isAboutOthers ? .inEmptyRow : .always) }
+        if shape.isCertain { return (name, heading.isAboutOthers ? .remark : .always) }
+        guard shape != .word else { return heading.meaning == .name || heading.isAboutOthers ? nil : (name, .never) }
         if heading.platform == name.platform, shape == .domain || heading.meaning > .mention { return (name, .always) }
         guard !heading.isAboutOthers, heading.meaning != .address, !heading.folded.contains("web") else { return nil }
         return (name, shape == .domain ? .inEmptyRow : .never)

@@ -24,7 +24,9 @@ package enum TableReader {
             return chunk
         }
         return try await read(options, mayBePacked: true, from: next) { layout, rows in
+            var rows: [TableRow] = rows
             if options.purpose == .dataset {
+                RecordColumns(of: layout).addMarks(to: &rows)
                 for row in rows { rowBytes += row.size }
                 try TableLimits.check(rowBytes: rowBytes, fileBytes: fileBytes)
             }

@@ -20,6 +20,7 @@ extension RealNodes {
             try await RandomWorld.with(seed: 1, accounts: 0) { world in
                 for (text, row) in [
                     ("Name,Twitter,Himmel / A,@ann,@p1.example", 2), ("Twitter,Other / @ann,p1.example", 2),
+                    ("Bluesky,Refused / p2.example,p1.example", 2),
                     ("Twitter,Bluesky,Bluesky 2 / @ann,p1.example,p2.example", 2),
                     ("Name,Bluesky,Note / A,p1.example, / p2.example,,", 3), ("Twitter / bo / ann (asked)", 3),
                     ("Bluesky / p1.example / p2.example/p3.example", 3),
@@ -58,19 +59,14 @@ extension RealNodes {
             }
         }
 
-        @Test("the summary tells of names that match nobody, of an empty result, and of a second file")
+        @Test("the summary tells of names that match nobody, and of an empty result")
         func summary() async throws {
             try await RandomWorld.with(seed: 1, accounts: 0) { world in
                 try Self.write("Bluesky / friend.example / typo.example / typo.example", in: world)
-                try Self.write("Bluesky / friend.example", to: "b.csv", in: world)
                 let said = try await world.run("check --from me.example --except ~/asked.csv").said
                 #expect(said.contains("left out 1 of its 2 accounts. 1 matched nobody"))
                 #expect(said.contains(#"the first is "typo.example""#))
                 #expect(said.contains("Nobody remains"))
-                let both = "--except \(world.path("asked.csv")) --except \(world.path("b.csv"))"
-                #expect(try await world.run("check --from me.example --except ~/asked.csv ~/b.csv").said.contains(both))
-                #expect(
-                    try await !world.run("check ~/b.csv --from me.example --except ~/asked.csv").said.contains(both))
             }
         }
 
@@ -99,6 +95,22 @@ extension RealNodes {
                 try Self.write(text, in: world)
                 let rows = try await world.run("check @me @friend @p1 --except ~/asked.csv \(Self.onX) --json").rows
                 #expect(rows.map { $0["currentName"] } == ["friend"])
+            }
+        }
+
+        @Test("a rounded id is refused unless a name settles whom it means")
+        func roundedIDs() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 0) { world in
+                let answers = "ann,1134030472427835393,ann,dm,2020-01-01T00:00:00Z,"
+                try Self.write(
+                    "Twitter,accountID,currentName,verdict,checkedAt,flags / \(answers)", to: "people.csv", in: world)
+                let line = "check ~/people.csv --max-age 9999d --except ~/asked.csv --json"
+                for text in ["Twitter,user_id / former,1.13403E+18", "Twitter,user_id / bo,1.2E+18 / ,1.5E+18"] {
+                    try Self.write(text, in: world)
+                    #expect(try await world.run(line, status: 1).said.contains("has the rounded id"), "\(text)")
+                }
+                try Self.write("Twitter,user_id / ann,1.13403E+18 / bo,1.2E+18", in: world)
+                #expect(try await world.run(line).rows == [])
             }
         }
 

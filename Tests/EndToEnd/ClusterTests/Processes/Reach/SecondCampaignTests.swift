@@ -4,42 +4,39 @@ import TestSupport
 import Testing
 
 extension RealNodes {
-    @Suite("check loses nothing that a person has typed, and offers nobody twice")
+    @Suite("check offers nobody twice, and nobody who has refused")
     struct SecondCampaignTests {
-        @Test("-o keeps the old table only if it has typed cells that would be lost")
-        func replaced() async throws {
+        private static func write(_ text: String, in world: RandomWorld) throws {
+            try text.write(toFile: world.path("a.csv"), atomically: true, encoding: .utf8)
+        }
+
+        @Test("a work list has each account once, and no answer that is unsure")
+        func workList() async throws {
             try await RandomWorld.with(seed: 1, accounts: 0) { world in
-                let (line, path): (String, String) = ("check --from me.example -o ~/mine.csv", world.path("mine.csv"))
-                for _ in 1...2 { #expect(try await !world.run(line).said.contains("--update")) }
-                for (heading, copy) in [("flags", "mine-before.csv"), ("reply", "mine-before-2.csv")] {
-                    var table = try OwnersTable(path)
-                    if heading == "flags" {
-                        table[0, heading] = "doNotContact"
-                    } else {
-                        table.add(heading) { _ in "no" }
-                    }
-                    try table.save(to: path)
-                    let old: [String] = Files.lines(path)
-                    let said: String = try await world.run(line).said
-                    #expect(Files.lines(world.path(copy)) == old)
-                    #expect(said.contains("--update \(world.path(copy))"))
-                    #expect(said.contains("offered again") == (heading == "flags"))
+                let flags = ["", "unconfirmed", "disputed", "demo", "conditional", ""]
+                let rows = flags.enumerated().map { number, flag in
+                    "p\(number % 5),\(1_000_100 + 100 * (number % 5)),p\(number % 5),dm,2020-01-01T00:00:00Z,\(flag)\n"
                 }
-                for _ in 1...2 { try await world.run("check ~/mine-before-2.csv -o ~/today.xlsx") }
-                #expect(!FileManager.default.fileExists(atPath: world.path("today-before.xlsx")))
-                #expect(try await world.run("check @me.example -o ~/today.xlsx").said.contains("today-before.xlsx"))
-                try "who,accountID,verdict,checkedAt,reply\n@friend.example,did:plc:friend,dm,,later\n"
-                    .write(toFile: path, atomically: true, encoding: .utf8)
-                #expect(try await world.run(line).said.contains("mine-before-3.csv"))
-                for word in ["refused", "doNotContact"] {
-                    var table = try OwnersTable(path)
-                    table[0, "flags"] = word
-                    try table.save(to: path)
-                    let said: String = try await world.run("check ~/mine.csv --not-contacted -o ~/next.csv").said
-                    #expect(said.contains(#"such as "refused", have no effect (1 row)"#) == (word == "refused"))
-                    #expect(said.contains(word == "refused" ? "next.csv, with 1 row" : "next.csv, with 0 rows"))
-                    #expect(said.contains("If you never typed into it") == (word == "doNotContact"))
+                try Self.write("Twitter,accountID,currentName,verdict,checkedAt,flags\n" + rows.joined(), in: world)
+                // Without a token, the rows keep their answers. A made-up one counts as missing.
+                let run = try await world.run(
+                    "check ~/a.csv --max-age 9999d --only dm --not-contacted --json", status: 1)
+                #expect(run.rows.map { $0["Twitter"] } == ["p0"])
+                for flag in flags.filter({ !$0.isEmpty }) {
+                    #expect(run.said.contains(try Regex(#""flaggedLeftOut":\{[^}]*"\#(flag)":1"#)), "\(flag)")
                 }
+                #expect(run.said.contains(#""repeatedLeftOut":1"#))
+            }
+        }
+
+        @Test("ids that mostly belong to other names are doubtful, unless --id-column names their column")
+        func idsOfOthers() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 0) { world in
+                try Self.write("handle,did\nann.example,did:plc:friend\nbo.example,did:plc:me\n", in: world)
+                let run = try await world.run("check ~/a.csv --only dm,non_dm --json")
+                #expect(run.rows == [])
+                #expect(run.said.contains(#""doubtfulLeftOut":2"#))
+                #expect(try await world.run("check ~/a.csv --only dm,non_dm --id-column did --json").rows.count == 2)
             }
         }
 
@@ -56,13 +53,12 @@ extension RealNodes {
                 #expect(run.said.contains(isMark ? #""doNotContactLeftOut":2"# : #""contactedLeftOut":2"#))
                 let said: String = try await world.run("check ~/a.csv --only dm,non_dm").said
                 #expect(said.contains("2 rows of the table were already contacted") == !isMark)
-                #expect(said.contains("1 row with the accountID of an earlier row") == !isMark)
-                #expect(said.contains("search the table for did:plc:friend") == !isMark)
+                #expect(said.contains("1 row of the table was about the account of an earlier row") == !isMark)
                 #expect(said.contains(isMark ? "  1 row\n" : "  3 rows\n"))
             }
         }
 
-        @Test("--not-contacted refuses to lose rows of its input, and to guess a formula's value")
+        @Test("a work list refuses to lose rows of its input, and to guess what a cell means")
         func refused() async throws {
             try await RandomWorld.with(seed: 1, accounts: 0) { world in
                 try "handle,contactedAt\nme.example,'=C2\n".write(
@@ -70,9 +66,15 @@ extension RealNodes {
                 for rest in ["~/a.csv -o ~/a.csv", "~/a.csv --like-input", "--from me.example --update ~/a.csv"] {
                     #expect(try await world.run("check \(rest) --not-contacted", status: 2).said.contains("rows"))
                 }
-                #expect(
-                    try await world.run("check ~/a.csv --not-contacted", status: 1).said.contains("row 2 has a formula")
-                )
+                for (text, option, cause) in [
+                    ("handle,contactedAt\nme.example,'=C2\n", "--not-contacted", "row 2 has a formula"),
+                    ("handle,doNotContact\nme.example,'=C2\n", "--only dm", "row 2 has a formula"),
+                    ("handle,flags\nme.example,refused\n", "--only dm", #"row 2 has the unknown word "refused""#),
+                    ("handle,Messaged\nme.example,yes\n", "--not-contacted", #"if "Messaged" records your contacts"#),
+                ] {
+                    try Self.write(text, in: world)
+                    #expect(try await world.run("check ~/a.csv \(option)", status: 1).said.contains(cause))
+                }
                 #expect(try await world.requests() == [])
             }
         }
