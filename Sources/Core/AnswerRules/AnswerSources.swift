@@ -71,7 +71,8 @@ package struct AnswerSources<Answer: CheckedAnswer> {
         answer.since = earlier.since
         answer.previousVerdict = earlier.previousVerdict
         answer.checkedAt = earlier.checkedAt
-        answer.flags.formUnion(earlier.flags.intersection([.followingOnly, .conditional, .demo]))
+        answer.flags.formUnion(
+            earlier.flags.intersection([.followingOnly, .conditional, .unconfirmed, .disputed, .demo]))
         return .lookUpWithEarlierVerdict(answer)
     }
 

@@ -16,7 +16,7 @@ package struct ViewDataset: APIOperation {
     @QueryItem(note: ExportDataset.notContactedNote) package var notContacted: Bool = false
     @QueryItem(note: "true: notContacted, and canWrite is yes, or the verdict is dm on a platform without a sender")
     package var worklist: Bool = false
-    @QueryItem(note: "true: only the rows that notContacted leaves out") package var contacted: Bool = false
+    @QueryItem(note: "true: only the rows that are ticked or marked") package var contacted: Bool = false
     @QueryItem(.length(1...1000), note: "only the rows that this sender can write to") package var via: String? = nil
     @QueryItem(.length(1...1000), note: "only the rows in the group with this title") package var group: String? = nil
     @QueryItem(note: "only the rows that a later reading has flagged left") package var leftSince: Timestamp? = nil
@@ -96,11 +96,32 @@ package struct DatasetView: Model {
         package var contacted: Int = 0
         package var contactedElsewhere: Int = 0
         package var doNotContact: Int = 0
+        package var doubtful: Int?
+        package var demo: Int?
+        package var disputed: Int?
+        package var unconfirmed: Int?
+        package var conditional: Int?
+        package var repeated: Int?
 
         package static let schemaName: String = "DatasetViewLeftOut"
         package static let schemaNote: String =
-            "rows that would match but for a tick or the mark; each counts once, the mark first, and then its own tick"
+            "rows that would match but for the mark, a flag of that name, a tick, or an earlier row of their account "
+            + "(repeated); each counts once, in that order; an absent count is 0"
         package init() {}
+
+        /// The counts that are not 0, such as "2 rows contacted".
+        package var phrases: [String] {
+            let reasons: [(count: Int?, text: String)] = [
+                (contacted, "contacted"), (contactedElsewhere, "contacted in another dataset"),
+                (doNotContact, "flagged doNotContact"), (doubtful, "flagged doubtful"), (demo, "flagged demo"),
+                (disputed, "flagged disputed"), (unconfirmed, "flagged unconfirmed"),
+                (conditional, "flagged conditional"), (repeated, "repeating an account"),
+            ]
+            return reasons.compactMap { count, text in
+                guard let count, count > 0 else { return nil }
+                return "\(Wording.count(count, "row")) \(text)"
+            }
+        }
     }
 
     package struct ByContact: Model {

@@ -32,7 +32,9 @@ package struct AddDataset: APIOperation {
     package var optedOut: Int? = nil
     @QueryItem(note: "with replace, for a corrected file: the group stays, and so do new and left")
     package var keepSource: Bool = false
-    @QueryItem(.length(1...1000), note: "the heading of a column with a date or any word for those who were contacted")
+    @QueryItem(
+        .length(1...1000),
+        note: "a column with a date or any word for those who were contacted, besides contactedAt and contacted")
     package var contactedColumn: String? = nil
 
     package init(name: String = "") { self.name = name }
@@ -41,7 +43,7 @@ package struct AddDataset: APIOperation {
 package struct ChangeDataset: APIOperation {
     static let maxConnectionsNote: String =
         "longer lists are skipped; by default \(CommonLimits.datasetMaxConnections) on Bluesky, and the service's on X or if it was changed"
-    static let maxAgeNote: String = "older answers are asked again; by default 7 days on Bluesky, and none on X"
+    static let maxAgeNote: String = "older answers are asked again; by default 7 days on Bluesky, and 30 on X"
     static let everyNote: String = "the cluster rechecks it once in each such period; 0, the default, is never"
     static let detailsNote: String = "keep each account's \(ProfileField.names); false erases them"
     static let fromNote: String =
@@ -107,8 +109,11 @@ package struct ShowDataset: APIOperation {
 
 package struct ExportDataset: APIOperation {
     static let onlyNote: String =
-        "only the rows with these verdicts or canWrite, with commas; new and left narrow that; never one marked doNotContact"
-    static let notContactedNote: String = "true: without those who are ticked in any dataset, or marked doNotContact"
+        "only the rows with these verdicts or canWrite, with commas; new and left narrow that; never one marked doNotContact. "
+        + "Verdicts and canWrite make a work list, which has no row flagged doubtful, demo, disputed, unconfirmed or "
+        + "conditional, and is 409 while a row has an unknown word in flags"
+    static let notContactedNote: String =
+        "true: a work list without those who are ticked in any dataset, or marked doNotContact, and with each account once"
 
     package static let endpoint: Endpoint<Done> = Endpoint(
         Self(), .GET, "/v1/datasets/{name}/export", "The answer table, streamed", access: .operator,
@@ -146,6 +151,10 @@ package struct ExportDatasetGraph: APIOperation {
     @QueryItem(note: "graphml if not given") package var format: GraphFormat? = nil
     @QueryItem(note: "now if not given") package var asOf: Timestamp? = nil
     @QueryItem(note: "true: only the dataset's own accounts") package var within: Bool = false
+    @QueryItem(
+        .length(1...4000),
+        note: "headings of own columns, with commas, that it has besides those with numbers or repeated values")
+    package var columns: String? = nil
     @QueryItem(note: ExportCounts.note) package var counts: Bool = false
 }
 
@@ -163,6 +172,8 @@ package struct DeleteDataset: APIOperation {
         Self(), .DELETE, "/v1/datasets/{name}", "Erase a dataset's rows; its accounts and their results stay",
         access: .operator, answers: .empty("Erased"), problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
+    @QueryItem(note: "true: also if it has contacts or notes, which are lost; without it, the answer is then 409")
+    package var force: Bool = false
 }
 
 extension Call {
@@ -191,7 +202,7 @@ extension Call {
         }
     }
 
-    /// The rows of those who are not ticked in any dataset, and not marked `doNotContact`.
+    /// A row for each account that is not ticked in any dataset, not marked `doNotContact`, and has no unsure answer.
     ///
     /// - Parameter only: Keeps the rows with these verdicts. `canWrite` keeps those that a sender can write to.
     public static func notContactedRows(_ name: String, only: [String]? = nil) -> Self
@@ -246,8 +257,13 @@ extension Call {
     }
 
     /// Erases a dataset's rows, and withdraws the tasks that nothing else asks for. Its accounts and their results stay.
-    public static func deleteDataset(_ name: String) -> Self where Answer == Done {
-        Self(DeleteDataset(), waitSeconds: secondsForAllRows) { $0.$name = name }
+    ///
+    /// The node answers `409` if the dataset has contacts or notes.
+    public static func deleteDataset(_ name: String) -> Self where Answer == Done { deleteDataset(name, force: false) }
+
+    /// The same, but with `force` it also erases contacts and notes. Other datasets then offer those people again.
+    public static func deleteDataset(_ name: String, force: Bool) -> Self where Answer == Done {
+        Self(DeleteDataset(force: force), waitSeconds: secondsForAllRows) { $0.$name = name }
     }
 
     /// The head of an upload, whose body is a file.
@@ -262,9 +278,12 @@ extension Call {
         }
     }
 
-    package static func datasetGraph(_ name: String, format: String, asOf: String?, within: Bool = false) -> Self
-    where Answer == Done {
-        Self(ExportDatasetGraph(within: within)) { ($0.$name, $0.$format, $0.$asOf) = (name, format, asOf) }
+    package static func datasetGraph(
+        _ name: String, format: String, asOf: String?, within: Bool = false, columns: String? = nil
+    ) -> Self where Answer == Done {
+        Self(ExportDatasetGraph(within: within, columns: columns)) {
+            ($0.$name, $0.$format, $0.$asOf) = (name, format, asOf)
+        }
     }
 
     package static func datasetChanges(_ name: String, format: String, since: String?) -> Self where Answer == Done {

@@ -7,7 +7,7 @@ package struct ExportCounts: Model {
     package static let mostAccounts: Int = 25
     static let note: String =
         "true: the file is followed by \(length) bytes of JSON, {madeUp, madeUpAccounts, doubtful, leftOut}: the rows flagged demo, "
-        + "the first of their accounts, and the rows that the filters have left out for a doubt, a tick or a mark. "
+        + "the first of their accounts, and the rows that the filters have left out, by reason. "
         + "A graph's also has follows, the number of its edges"
 
     package var madeUp: Int = 0

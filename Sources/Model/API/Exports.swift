@@ -9,7 +9,7 @@ package struct Export: APIOperation {
         answers: .text(
             "application/x-ndjson",
             "A line for each user, {source, target} for each follow, or {from, to, service, validFrom, validTo} for each "
-                + "relation, {screenName, accountID, depth, list} for each account of the graph, or {account, accountID, markedAt} for each mark",
+                + "relation, {screenName, accountID, depth, list} for each account of the graph, or {account, accountID, markedAt, doNotContact} for each mark",
             lines: Detailed<ExportedUser>.shape), .text("text/csv", "With a header"),
         .text("application/graphml+xml", "Follows or relations as a directed graph"), problems: [.notFound, .conflict])
     @QueryItem(note: "if not given: dm on each platform for users, else all") package var service: ServiceName? = nil

@@ -139,7 +139,7 @@ public struct ContactRecord: Model {
     package init() {}
 }
 
-/// All that organisers have recorded about an account. Deleting the account erases it.
+/// All that organisers have recorded about an account. Deleting the account erases it, and turns a mark into a block.
 public struct AccountContacts: Model {
     /// Whether the account must never be written to.
     public var doNotContact: Bool = false

@@ -54,16 +54,23 @@ package struct NameOwner: Model {
     package var accountID: String?
     package var screenName: String?
     package var lastSeenAt: Date?
+    package var doNotContact: Bool?
 
     package static let schemaNote: String =
-        "isKnown: a user or a list has it; screenName: the last name that a check or a list has seen, at lastSeenAt"
+        "isKnown: a user or a list has it; screenName: the last name that a check or a list has seen, at lastSeenAt; "
+        + "doNotContact: true if it is marked, so that deleting it blocks it"
     package init() {}
 }
 
 package struct DeleteUser: APIOperation {
+    /// The field of the answer that says that the account is blocked now.
+    package static let blockedField: String = "X-Dmcheck-Blocked"
+
     package static let endpoint = Endpoint<Done>(
         Self(), .DELETE, "/v1/users/{screenName}", "Delete a user and all its data", access: .operator,
-        answers: .empty("Deleted, also when it is being checked or only lists contain it"),
+        answers: .empty(
+            "Deleted, also when it is being checked or only lists contain it. One that is marked doNotContact is blocked "
+                + "too. After a block, the header \(blockedField) is true"),
         problems: [.notFound, .conflict])
     @Path package var screenName: ScreenName = .blank
     @QueryItem(note: "true: imports refuse the name from now on, even if it is unknown") package var block = false
@@ -110,7 +117,8 @@ extension Call {
         }
     }
 
-    /// Deletes a user and what is known of it. With `block`, later imports and discoveries leave the name out.
+    /// Deletes a user and what is known of it. With `block`, or if it is marked `doNotContact`, later imports and
+    /// discoveries leave the name out.
     public static func deleteUser(_ screenName: String, block: Bool = false) -> Self where Answer == Done {
         Self(DeleteUser(block: block)) { $0.$screenName = screenName }
     }

@@ -251,7 +251,9 @@ final class UpgradeTests {
         try await node.call(.GET, "/v1/datasets/groups/rows") {
             $0["items"][0]["flags"] == "notChecked contactedElsewhere doNotContact"
         }
-        for name in ["ticked", "groups"] { try await node.call(.DELETE, "/v1/datasets/\(name)", status: [204]) }
+        // An old node does not know the parameter.
+        let query = node.version == .new ? "?force=true" : ""
+        for name in ["ticked", "groups"] { try await node.call(.DELETE, "/v1/datasets/\(name)\(query)", status: [204]) }
         marked.insert(.string(id), at: 0)
         try await checkMarks(at: node)
     }

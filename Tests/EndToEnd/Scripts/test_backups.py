@@ -38,7 +38,7 @@ def replace(node):
 
 
 def delete_and_add(node):
-    node.call("DELETE", "/v1/datasets/members")
+    node.call("DELETE", "/v1/datasets/members?force=true")
     node.call("PUT", "/v1/datasets/members", table(range(1, 20)))
 
 
@@ -108,7 +108,7 @@ def read_another_group(node):
 CHANGES = {
     "PUT /v1/datasets/{}": [call("PUT", "/v1/datasets/added", table(range(10, 25))), replace, delete_and_add],
     "PATCH /v1/datasets/{}": [call("PATCH", "/v1/datasets/members", {"ask": "followers", "maxConnections": 50}), schedule],
-    "DELETE /v1/datasets/{}": [call("DELETE", "/v1/datasets/members")],
+    "DELETE /v1/datasets/{}": [call("DELETE", "/v1/datasets/members?force=true")],
     "POST /v1/datasets/{}/rechecks": [call("POST", "/v1/datasets/members/rechecks")],
     "PUT /v1/datasets/{}/notes/{}": [call("PUT", f"/v1/datasets/fans/notes/{did(31)}", {"note": "new", "doNotContact": True})],
     "DELETE /v1/do-not-contact/{}": [call("DELETE", f"/v1/do-not-contact/{did(1)}")],

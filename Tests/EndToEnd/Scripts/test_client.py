@@ -214,8 +214,8 @@ class ClientTest(unittest.TestCase):
         shown = self.shell("dmcheck dataset show people").stdout
         self.assertIn("\n3 rows are made up", shown)
         export = self.shell("dmcheck dataset export people --only dm")
-        self.assertEqual(len(export.stdout.splitlines()), 4)
-        self.assertIn(" 2 exported rows are made up", export.stderr)
+        self.assertEqual(len(export.stdout.splitlines()), 2)
+        self.assertIn("left out: 2 rows flagged demo", export.stderr)
         self.assertIn(" 3 exported rows are made up", self.shell("dmcheck dataset export people -o all.xlsx").stderr)
         self.assertEqual(self.shell("dmcheck dataset export people --only protected").stderr, "")
         self.shell(shown.splitlines()[-1])

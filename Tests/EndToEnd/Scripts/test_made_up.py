@@ -78,8 +78,9 @@ class MadeUpRows(unittest.TestCase):
         make_up_bucket(self.node, 7)
         paths = []
         with relayed(self.node, paths.append, lambda _, content: content) as access:
-            for words in (["export"], ["export", "--only", "dm", "--not-contacted"], ["export", "-o", self.folder / "a.xlsx"], ["graph"]):
+            for words in (["export"], ["export", "-o", self.folder / "a.xlsx"], ["graph"]):
                 self.assertRegex(succeed("dataset", words[0], "people", *words[1:], *access).stderr, "20 (exported )?rows are made up")
+            self.assertIn("20 rows flagged demo", succeed("dataset", "export", "people", "--not-contacted", *access).stderr)
         self.assertEqual([path for path in paths if "/view" in path], [])
         exported = succeed("dataset", "export", "people", "--format", "ndjson", *self.access).stdout
         self.assertEqual(list(map(json.loads, exported.splitlines())), self.node.lines("GET", "/v1/datasets/people/export?format=ndjson"))
@@ -99,11 +100,10 @@ class MadeUpRows(unittest.TestCase):
         query = "only=dm&notContacted=true"
         *kept, counts = self.node.lines("GET", f"/v1/datasets/first/export?format=ndjson&counts=true&{query}")
         self.assertEqual([row["accountID"] for row in kept], ["1007", "1009", "1010", "1011"])
-        self.assertEqual(counts["leftOut"], {"contacted": 3, "contactedElsewhere": 3, "doNotContact": 2})
+        self.assertEqual(counts["leftOut"], {"contacted": 3, "contactedElsewhere": 3, "doNotContact": 2, "doubtful": 1})
         self.assertEqual(counts["leftOut"], self.node.call("GET", f"/v1/datasets/first/view?{query}")["leftOut"])
         said = succeed("dataset", "export", "first", "--only", "dm", "--not-contacted", *self.access).stderr
-        self.assertIn("3 rows contacted, 3 rows contacted in another dataset, 2 rows flagged doNotContact", said)
-        self.assertIn("left out 1 doubtful row", said)
+        self.assertIn("3 rows contacted, 3 rows contacted in another dataset, 2 rows flagged doNotContact, 1 row flagged doubtful", said)
 
     def test_a_node_that_does_not_know_the_counts_is_asked_in_the_earlier_way(self):
         make_up_bucket(self.node, 7)

@@ -78,8 +78,3 @@ class WordsAboutTheFile(unittest.TestCase):
         errors = self.add("").stderr
         self.assertIn("it is empty", errors)
         self.assertNotIn("screenName", errors)
-
-    def test_unused_contacts_are_a_warning(self):
-        run = self.add("handle,Contacted at\nann.example,2026-03-04\n")
-        self.assertEqual(run.returncode, 0)
-        self.assertRegex(run.stderr, "warning: .*--contacted-column .Contacted at")

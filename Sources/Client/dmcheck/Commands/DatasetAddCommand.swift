@@ -46,7 +46,7 @@ extension DatasetCommand {
 
         @Option(
             help: ArgumentHelp(
-                "The column that says who was contacted, or when. An empty cell, no, false, 0 or - means not contacted.",
+                "Another column than contactedAt or contacted that says who was contacted. An empty cell, no, false, 0 or - means not contacted.",
                 valueName: "heading"))
         var contactedColumn: String?
 
@@ -67,6 +67,11 @@ extension DatasetCommand {
             try DatasetSource.requireSenders(in: source.from, isForDataset: true)
             guard try source.rows.isFile || contactedColumn == nil && !keepSource else {
                 throw ValidationError("--contacted-column and --keep-source are for files.")
+            }
+            guard source.columns.count < 2 else {
+                throw ValidationError(
+                    "--column is given twice, but a dataset has one column of accounts. Add the file once for each, with --name."
+                )
             }
             guard replace || !keepSource else { throw ValidationError("--keep-source needs --replace.") }
             if source.limit != nil || source.checkerTokenFile != nil {
@@ -123,10 +128,7 @@ extension DatasetCommand {
             var dataset: Dataset = answer.value
             if file.group != nil { dataset.reading = nil }
             if let group = file.group { Terminal.printError(TextTable.facts(group.facts)) }
-            let warnings = dataset.reading?.hints?.filter { $0.contains("--contacted-column") } ?? []
-            dataset.reading?.hints?.removeAll(where: warnings.contains)
             Terminal.output(cluster.json ? try answer.json.line : dataset.text)
-            for warning in warnings { Terminal.printError("dmcheck: warning: \(warning)") }
             if let link = (old?.sources ?? old?.source.map { [$0] })?.joined(separator: " "), dataset.source == nil {
                 Terminal.printError(
                     "dmcheck: --replace has removed the dataset's group, so rechecks no longer read it (--keep-source keeps "

@@ -122,8 +122,8 @@ extension AccountContacts {
         }
         if doNotContact {
             lines.append(
-                "its \"do not contact\" \(verb) forgotten, so \"dmcheck check\" \(isDone ? "will" : "would") offer the "
-                    + "person again; keep doNotContact in the column flags of your own table")
+                "its \"do not contact\" \(verb) replaced by a block, so that no dataset of this cluster offers the "
+                    + "person again")
         }
         return lines
     }

@@ -26,10 +26,13 @@ struct UsersCommand: AsyncParsableCommand {
     /// The `--ask` option.
     struct Questions: ParsableArguments {
         @Option(
+            name: .customLong("ask"),
             help: ArgumentHelp(
                 "dm, followings or followers, with commas; instead of --service (default: dm).", valueName: "questions")
         )
-        var ask: String?
+        private var lists: [String] = []
+
+        var ask: String? { lists.commaList }
 
         func validate(with lane: Lane) throws {
             guard let ask else { return }
@@ -176,7 +179,8 @@ struct UsersCommand: AsyncParsableCommand {
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "delete",
-            abstract: "Delete a user with its results, relations, contact dates, notes and \"do not contact\".")
+            abstract: "Delete a user with its results, relations, contact dates and notes.",
+            discussion: "A person with \"do not contact\" is also blocked, so that no later list offers them.")
 
         @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
         var name: String
@@ -192,8 +196,10 @@ struct UsersCommand: AsyncParsableCommand {
         func run() async throws {
             guard !dryRun else {
                 let owner: Verbatim<NameOwner> = try await cluster.answer(to: .owner(of: name))
+                let verb: String = block || owner.value.doNotContact == true ? "delete and block" : "delete"
                 let text: String =
-                    owner.value.isKnown ? "would delete \(described(owner.value))" : "no account is known under \(name)"
+                    owner.value.isKnown
+                    ? "would \(verb) \(described(owner.value))" : "no account is known under \(name)"
                 return try await say(text, owner.json, losses: contacts(of: owner.value)?.losses(isDone: false))
             }
             let owner: Verbatim<NameOwner>?
@@ -204,8 +210,9 @@ struct UsersCommand: AsyncParsableCommand {
                 owner = nil
             }
             let recorded: AccountContacts? = try await contacts(of: owner?.value)
-            let done: Verbatim<Done> = try await cluster.answer(to: .deleteUser(name, block: block))
-            let text: String = "deleted \(block ? "and blocked " : "")\(described(owner?.value))"
+            let blocks: Bool = block || owner?.value.doNotContact == true || recorded?.doNotContact == true
+            let done: Verbatim<Done> = try await cluster.answer(to: .deleteUser(name, block: blocks))
+            let text: String = "deleted \(blocks ? "and blocked " : "")\(described(owner?.value))"
             try say(text, owner?.json ?? done.json, losses: recorded?.losses(isDone: true))
             await reportDatasets(namedAfter: owner?.value.screenName ?? name)
         }

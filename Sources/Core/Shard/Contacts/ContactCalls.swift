@@ -86,6 +86,30 @@ struct ContactCalls: UsesUsers, UsesDatasets, UsesGraph {
         row.facts.filed = entry.contact
     }
 
+    /// For each of these users, the ticks and marks that its rows have while they wait for an id. They hold for its
+    /// other rows at once.
+    func waitingContacts(of rowUsers: [UserRow?], seenFrom part: DatasetPart) throws -> [Int64: Contact] {
+        guard context.version.includes(.contacts), try datasets.filed.hasAnyWaiting() else { return [:] }
+        var contacts: [Int64: Contact] = [:]
+        for case let user? in rowUsers where contacts[user.uid] == nil {
+            var contact = Contact()
+            for (place, filed) in try datasets.filed.waiting(ofUser: user.uid) {
+                guard datasets.whole(place.dataset) != nil,
+                    let row = try datasets.tables.rowUser(place.number, of: place.dataset),
+                    try !DatasetNeeds(stores: stores).isLost(row, at: user)
+                else { continue }
+                if filed.isMarked { contact.isMarked = true }
+                if place.dataset == part.id {
+                    contact.note.contactedAt = contact.note.contactedAt ?? filed.note.contactedAt
+                } else if filed.note.contactedAt != nil {
+                    contact.isContactedElsewhere = true
+                }
+            }
+            contacts[user.uid] = contact
+        }
+        return contacts.filter { $0.value != Contact() }
+    }
+
     // MARK: Queries
 
     func answer(_ query: ContactQuery) throws -> ContactResult {

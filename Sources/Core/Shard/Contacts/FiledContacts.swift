@@ -52,17 +52,34 @@ final class FiledContacts {
         return try Entry(contact: FiledContact(note: note, isMarked: row[2], author: row[3]), account: row[4])
     }
 
-    /// Counts the ticks and texts that the catalog does not have yet.
+    func hasAnyWaiting() throws -> Bool {
+        try sql.exists(
+            "SELECT 1 FROM filed_contacts INDEXED BY filed_contacts_waiting WHERE key >= 0 AND account IS NULL")
+    }
+
+    /// The contacts in a user's rows, in all datasets, that have not been handed over.
+    func waiting(ofUser uid: Int64) throws -> [(row: (dataset: DatasetID, number: Int), contact: FiledContact)] {
+        try sql.all(
+            """
+            SELECT contacted, '', marked, author, account, key FROM dataset_members CROSS JOIN filed_contacts USING(key)
+            WHERE uid = ? AND account IS NULL ORDER BY dataset_members.key
+            """, uid
+        ) { try (DatasetTables.row(withKey: $0[5]), Self.entry($0).contact) }
+    }
+
+    /// Counts the ticks, texts and marks that the catalog does not have yet.
     func tally(of id: DatasetID) throws -> DatasetTally {
         var tally = DatasetTally()
         try sql.forEach(
             """
-            SELECT count(contacted), count(nullif(text, '')) FROM filed_contacts INDEXED BY filed_contacts_waiting
+            SELECT count(contacted), count(nullif(text, '')), count(nullif(marked, 0))
+            FROM filed_contacts INDEXED BY filed_contacts_waiting
             WHERE key BETWEEN ? AND ? AND account IS NULL
             """, DatasetTables.key(id, 0), DatasetTables.key(id, .max)
         ) { row in
             tally.ticks = try row[0]
             tally.texts = try row[1]
+            tally.waitingMarks = try row[2]
         }
         return tally
     }

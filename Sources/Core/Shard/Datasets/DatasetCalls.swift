@@ -106,13 +106,16 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
     {
         var (page, addedBytes): (AnsweredPage, Int) = (AnsweredPage(rows: [], next: next), 0)
         page.rows.reserveCapacity(rows.count)
-        for (row, user) in try zip(rows, users.find(rows.map { $0.user?.screenName })) {
+        let rowUsers: [UserRow?] = try users.find(rows.map { $0.user?.screenName })
+        let waiting: [Int64: Contact] = try contacts.waitingContacts(of: rowUsers, seenFrom: part)
+        for (row, user) in zip(rows, rowUsers) {
             if let asOf, let addedAt = row.addedAt, asOf < addedAt { continue }
             guard addedBytes < Limits.datasetBytesPerStep else {
                 return AnsweredPage(rows: page.rows, next: row.number)
             }
             var answered: AnsweredRow = try answer(to: row, at: user, of: part, asOf: asOf)
             try contacts.complete(&answered, in: part)
+            if !waiting.isEmpty, let user { answered.facts.waiting = waiting[user.uid] }
             addedBytes += answered.profile.utf8.count + (answered.facts.filed?.note.text.utf8.count ?? 0)
             page.rows.append(answered)
         }

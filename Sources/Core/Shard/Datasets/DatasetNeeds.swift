@@ -139,11 +139,11 @@ struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesI
     // MARK: Rows
 
     /// Whether a new row with the user's name must wait for a check of who owns the name now. It must, unless the name
-    /// was recently seen with the user's id. An unused name is checked again too, if the dataset has a `maxAge`.
+    /// was recently seen with the user's id. An unused name is checked again too, if the terms say so.
     func isNameInDoubt(of user: UserRow, for terms: DatasetTerms) throws -> Bool {
         guard let name = user.name, !name.isID else { return false }
         guard user.account != nil else {
-            return try terms.maxAgeSeconds(on: name.platform) != nil
+            return try terms.doubtsUnusedNames(on: name.platform)
                 && nameObservations.lastCheck(of: user)?.found == false
         }
         let mention: Mention = try currentName.mention(of: user)

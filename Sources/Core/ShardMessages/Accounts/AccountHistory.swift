@@ -153,8 +153,10 @@ package struct AccountHistory: Sendable {
 
     /// The range of check times in which a change counts for `period`. If the dataset asks several questions, each
     /// bound is the time of the latest of their answers.
+    ///
+    /// - Parameter usualMaxAge: the dataset's default `maxAge` on the account's platform, in seconds.
     package func times(
-        in period: ChangePeriod, for questions: [Question], on platform: Platform, by clocks: ClockHistory
+        in period: ChangePeriod, for questions: [Question], usualMaxAge: Int?, by clocks: ClockHistory
     ) -> Range<Timestamp> {
         let endless = Timestamp(milliseconds: .max)
         guard case .between(let previous, let last) = period else { return period.start..<endless }
@@ -163,9 +165,9 @@ package struct AccountHistory: Sendable {
         for question in questions {
             let times: [Timestamp] = checks.filter { $0.check.question == question }.map(\.check.at)
             let known: Timestamp = min(
-                previous.answerTime(among: times, on: platform, by: clocks) ?? endless, last.startedAt)
+                previous.answerTime(among: times, usualMaxAge: usualMaxAge, by: clocks) ?? endless, last.startedAt)
             first = max(first, known.next)
-            end = max(end, last.answerTime(among: times, on: platform, by: clocks)?.next ?? endless)
+            end = max(end, last.answerTime(among: times, usualMaxAge: usualMaxAge, by: clocks)?.next ?? endless)
         }
         return first..<max(first, end)
     }

@@ -134,6 +134,8 @@ package struct DatasetTally: Hashable, Sendable, NumberedRecord {
     /// The accounts that the last reading of the group has added, and those that it has flagged `left`.
     package var joined: Int = 0
     package var left: Int = 0
+    /// The marks whose rows have no id yet. Unlike the others, they would be erased with the dataset.
+    package var waitingMarks: Int = 0
 
     package init() {}
 
@@ -147,6 +149,7 @@ package struct DatasetTally: Hashable, Sendable, NumberedRecord {
         texts += other.texts
         joined += other.joined
         left += other.left
+        waitingMarks += other.waitingMarks
     }
 
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
@@ -155,6 +158,7 @@ package struct DatasetTally: Hashable, Sendable, NumberedRecord {
         tally.texts = try coder.field(2, \.texts)
         tally.joined = try coder.field(3, \.joined)
         tally.left = try coder.field(4, \.left)
+        tally.waitingMarks = try coder.field(5, \.waitingMarks)
         return tally
     }
 }

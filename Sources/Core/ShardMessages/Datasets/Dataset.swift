@@ -45,6 +45,9 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
     package var noteEdits: Int = 0
     /// Whether its file had a ``FiledContact``, and whether any of them was a tick or a text.
     package var hasFiledContacts: Bool = false, hasFiledNotes: Bool = false
+    /// The numbers of the first and the last row with an unknown word among its flags, if there is one. From state
+    /// version 16 on.
+    package var rowsWithUnknownFlags: [Int] = []
 
     package var hasDetails: Bool { terms?.hasDetails == true }
     package var hasSenders: Bool { terms?.senders != nil }
@@ -71,6 +74,7 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
         record.noteEdits = try coder.field(11, \.noteEdits)
         record.hasFiledContacts = try coder.field(12, \.hasFiledContacts)
         record.hasFiledNotes = try coder.field(13, \.hasFiledNotes)
+        record.rowsWithUnknownFlags = try coder.rows(14, \.rowsWithUnknownFlags)
         return record
     }
 }

@@ -62,6 +62,8 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     /// The version of the dataset that this one has replaced. It is kept from state version 9 on.
     package private(set) var predecessor: DatasetID?
     package var timeline: DatasetTimeline?
+    /// The default `maxAge` where look-ups cost money. A dataset from before state version 16 has none.
+    package var paidMaxAgeSeconds: Int?
 
     /// The terms of a new dataset.
     package init(_ change: DatasetChange, at now: Timestamp) { apply(change, at: now) }
@@ -173,18 +175,25 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         timeline = updated
     }
 
-    /// The age at which an answer is checked again. `nil` means never, which is the default where look-ups cost money.
+    /// The age at which an answer is checked again. `nil` means never.
     package func maxAgeSeconds(on platform: Platform) -> Int? {
-        settings.maxAgeSeconds ?? platform.usualMaxAgeSeconds
+        settings.maxAgeSeconds ?? usualMaxAgeSeconds(on: platform)
     }
+
+    package func usualMaxAgeSeconds(on platform: Platform) -> Int? {
+        platform.isFree ? CommonLimits.datasetMaxAgeSeconds : paidMaxAgeSeconds
+    }
+
+    /// Whether a name that nobody had is looked up again for a new row, however recent that answer is.
+    package func doubtsUnusedNames(on platform: Platform) -> Bool { settings.maxAgeSeconds != nil || platform.isFree }
 
     /// The longest list that is read. Unless the dataset sets it, the service's limit applies if lists cost money or an
     /// operator has changed that limit.
     package func maxConnections(in service: Service) -> Int {
         let isUsual: Bool = service.settings.maxConnections == ServiceSettings().maxConnections
-        let isFree: Bool = service.platform.definition.terms.centsPerUser == 0
         return settings.maxConnections
-            ?? (isUsual && isFree ? CommonLimits.datasetMaxConnections : service.settings.maxConnections)
+            ?? (isUsual && service.platform.isFree
+                ? CommonLimits.datasetMaxConnections : service.settings.maxConnections)
     }
 
     package func freshness(
@@ -224,6 +233,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         terms.group = try coder.field(8, \.group)
         terms.predecessor = try coder.field(9, \.predecessor)
         terms.timeline = try coder.field(10, \.timeline)
+        terms.paidMaxAgeSeconds = try coder.field(11, \.paidMaxAgeSeconds)
         return terms
     }
 }
@@ -233,4 +243,8 @@ extension DatasetTerms {
     package func edition(of kind: PrivateLeaseRecord.Kind) -> Int? {
         kind == .senders ? senders?.edition : group?.edition
     }
+}
+
+extension Platform {
+    fileprivate var isFree: Bool { definition.terms.centsPerUser == 0 }
 }

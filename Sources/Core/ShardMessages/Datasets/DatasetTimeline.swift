@@ -11,8 +11,8 @@ package struct DatasetCheck: Hashable, Sendable, PackedRecord {
     /// The time of the result that this check has used for an account; `nil` while it waits for one.
     ///
     /// - Parameter times: the times of the account's results for one question, oldest first.
-    func answerTime(among times: [Timestamp], on platform: Platform, by clocks: ClockHistory) -> Timestamp? {
-        let stale: Timestamp? = staleUpTo ?? platform.usualMaxAgeSeconds.map { clocks.time($0, before: startedAt) }
+    func answerTime(among times: [Timestamp], usualMaxAge: Int?, by clocks: ClockHistory) -> Timestamp? {
+        let stale: Timestamp? = staleUpTo ?? usualMaxAge.map { clocks.time($0, before: startedAt) }
         return times.last { $0 <= startedAt && $0 > stale ?? .never } ?? times.first { $0 > startedAt }
     }
 
@@ -66,9 +66,4 @@ package struct DatasetTimeline: Hashable, Sendable, NumberedRecord {
             checks: coder.rows(1, \.checks), questions: coder.rows(2, \.questions),
             firstAskedAt: coder.rows(3, \.firstAskedAt))
     }
-}
-
-extension Platform {
-    /// The default `maxAge`. It is `nil` where look-ups cost money, so that answers never expire by themselves.
-    var usualMaxAgeSeconds: Int? { definition.terms.centsPerUser > 0 ? nil : CommonLimits.datasetMaxAgeSeconds }
 }

@@ -52,6 +52,8 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
     package var filed: FiledContact?
     /// The keys of the sources that have listed the account in their last whole reading, or since.
     package var groups: [Int] = []
+    /// The ticks and marks in any dataset's rows of the same user, until they have an id and go to the catalog.
+    package var waiting: Contact?
 
     package init() {}
 
@@ -65,6 +67,7 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
         facts.filed = try coder.field(6, \.filed)
         facts.eventsOfTies = try coder.rows(7, \.eventsOfTies)
         facts.groups = try coder.rows(8, \.groups)
+        facts.waiting = try coder.field(9, \.waiting)
         return facts
     }
 }

@@ -70,7 +70,7 @@ package enum Wording {
 
 extension [String] {
     /// The items as a sentence lists them: "n1, n2 and n3".
-    var joinedWithAnd: String {
+    package var joinedWithAnd: String {
         guard let last, count > 1 else { return joined() }
         return dropLast().joined(separator: ", ") + " and " + last
     }

@@ -18,6 +18,9 @@ package struct DatasetUpload: Sendable {
     /// The interval of an upload's keep-alive. The catalog's timeout is far longer.
     private static let heartbeat: Duration = .seconds(60)
 
+    /// The default `maxAge` where look-ups cost money.
+    private static let paidMaxAgeSeconds: Int = 30 * 86_400
+
     package let name: DatasetName
     /// The questions, and the terms that are not the default.
     package var settings: DatasetChange
@@ -44,7 +47,7 @@ package struct DatasetUpload: Sendable {
     )
     where Chunks.Element == [UInt8] {
         try await store(
-            with: access,
+            with: access, paidMaxAge: Self.paidMaxAgeSeconds,
             from: { version, replaced, take in
                 var choices: ReadingChoices = self.choices
                 choices.renewsGroups = (keepsGroup ? replaced?.terms?.group : settings.group)?.areSeveral == true
@@ -52,6 +55,7 @@ package struct DatasetUpload: Sendable {
                     purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
                 var hasAccount: Bool = false
                 var contacts: ContactImport?
+                let inherited: WaitingContacts? = try await WaitingContacts(of: replaced, with: access)
                 var campaign = EarlierCampaign()
                 var layout: TableLayout = try await TableReader.read(file, options) { layout, rows in
                     hasAccount = hasAccount || rows.contains { $0.user != nil }
@@ -59,14 +63,14 @@ package struct DatasetUpload: Sendable {
                     contacts =
                         try contacts
                         ?? ContactImport(
-                            of: layout, contactedColumn: contactedColumn, replacing: replaced, version: version,
-                            with: access)
+                            of: layout, contactedColumn: contactedColumn, replacing: replaced, inheriting: inherited,
+                            version: version, with: access)
                     try await take(contacts?.add(rows, of: layout) ?? [])
                 }
                 guard hasAccount else { throw TableError.noAccount(in: layout) }
+                try inherited?.requireAllPassedOn()
                 while let rows = try contacts?.release() { try await take(rows) }
                 contacts?.finish(&layout)
-                if let hint = campaign.hintAboutContacts { layout.notes.hints.append(hint) }
                 let hasChosenSenders: Bool = settings.senders != nil || replaced?.hasSenders == true
                 if !hasChosenSenders, let hint = campaign.hintAboutSenders { layout.notes.hints.append(hint) }
                 return layout
@@ -78,13 +82,13 @@ package struct DatasetUpload: Sendable {
     package func store(with access: DatasetAccess, rows: Rows) async throws -> (hasReplaced: Bool, notes: ReadingNotes)
     {
         try await store(
-            with: access,
+            with: access, paidMaxAge: nil,
             from: { _, _, take in
                 try await rows { batch in try await take(batch.map { row in row.map { UploadRow($0) } }) }
             })
     }
 
-    private func store(with access: DatasetAccess, from source: Source) async throws -> (
+    private func store(with access: DatasetAccess, paidMaxAge: Int?, from source: Source) async throws -> (
         hasReplaced: Bool, notes: ReadingNotes
     ) {
         // During an upgrade, a dataset with default options is added without terms. One with other options is refused.
@@ -103,6 +107,7 @@ package struct DatasetUpload: Sendable {
             stateVersion >= StateVersion.jobs || !isUsual
             ? old?.terms?.replaced(by: settings, of: predecessor, keepingGroup: keepsGroup, at: now)
                 ?? DatasetTerms(settings, at: now) : nil
+        if old == nil, stateVersion >= StateVersion.safeDefaults { terms?.paidMaxAgeSeconds = paidMaxAge }
         var owners: RowOwners?
         if let terms { owners = try await RowOwners(under: terms, replacing: old?.id, with: access) }
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
@@ -126,6 +131,9 @@ package struct DatasetUpload: Sendable {
                 var numbered: [DatasetRow] = try zip(count..., rows).compactMap { number, row in
                     guard var row else { return nil }
                     try row.cells.keep(groups: row.groups, in: &titles)
+                    if row.cells.remarks?.unknownFlag != nil {
+                        record.rowsWithUnknownFlags = [record.rowsWithUnknownFlags.first ?? number, number]
+                    }
                     return row.stored(as: number, version: stateVersion)
                 }
                 count += rows.count
@@ -159,10 +167,6 @@ package struct DatasetUpload: Sendable {
         // The dataset is there now. If this fails, a job of each shard erases the old rows.
         try? await access.erase(replaced)
         var notes: ReadingNotes = layout.notes
-        if old?.hasFiledContacts == true {
-            notes.hints.append(
-                "rows that had no id yet keep only the contacts, notes and \"do not contact\" of this file")
-        }
         if let group = terms?.group,
             let other = group.filedTitles.first(where: { group.titles.position(of: $0) == nil })
         {

@@ -7,6 +7,26 @@ import Values
 
 /// What a dataset keeps of a row besides its account. This encoding is stored: only append to it.
 struct StoredCells: Hashable, PackedRecord {
+    /// What the reader of the file has noticed about the row.
+    struct Remarks: Hashable, PackedRecord {
+        /// See ``TableRow/hasUnprovenID``.
+        var hasUnprovenID: Bool = false
+        /// The flag from another cluster or table, whose record this cluster may lack.
+        var isContactedElsewhere: Bool = false
+        /// The owner's words among the flags.
+        var words: [String] = []
+        /// See ``TableRow/unknownFlag``.
+        var unknownFlag: String?
+        /// The row's line in its file, if it has an unknown flag.
+        var line: Int = 0
+
+        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(
+                hasUnprovenID: coder.next(\.hasUnprovenID), isContactedElsewhere: coder.next(\.isContactedElsewhere),
+                words: coder.next(\.words), unknownFlag: coder.next(\.unknownFlag), line: coder.next(\.line))
+        }
+    }
+
     var cells: [Cell]
     /// What the row said, if the file was an answer table.
     var earlier: EarlierAnswer?
@@ -18,12 +38,14 @@ struct StoredCells: Hashable, PackedRecord {
     var mergedValues: [MergedValue]?
     /// The positions of its groups in ``DatasetGroup/filedTitles``. From state version 10 on.
     var groups: [Int]?
+    /// From state version 16 on.
+    var remarks: Remarks?
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             cells: coder.next(\.cells), earlier: coder.next(\.earlier), look: coder.trailing(\.look),
             isDoubtful: coder.trailing(\.isDoubtful), mergedValues: coder.trailing(\.mergedValues),
-            groups: coder.trailing(\.groups))
+            groups: coder.trailing(\.groups), remarks: coder.trailing(\.remarks))
     }
 
     mutating func markDoubtful() {
@@ -37,6 +59,25 @@ struct StoredCells: Hashable, PackedRecord {
         look = look ?? RowLook()
         isDoubtful = isDoubtful ?? false
         mergedValues = values
+    }
+
+    /// - Throws: during an upgrade, if the row has a flag that older nodes would ignore.
+    mutating func keepRemarks(about row: TableRow, version: UInt32) throws(Refusal) {
+        let found = Remarks(
+            hasUnprovenID: row.hasUnprovenID, isContactedElsewhere: row.lasting.marks.contains(.contactedElsewhere),
+            words: row.lasting.words, unknownFlag: row.unknownFlag, line: row.unknownFlag == nil ? 0 : row.line)
+        guard found != Remarks() else { return }
+        guard version >= StateVersion.safeDefaults else {
+            guard found.isContactedElsewhere || found.unknownFlag != nil else { return }
+            throw .conflict(
+                "the cluster has nodes of an earlier release, which would ignore the flags of row \(row.line); "
+                    + "upgrade them first")
+        }
+        look = look ?? RowLook()
+        isDoubtful = isDoubtful ?? false
+        mergedValues = mergedValues ?? []
+        groups = groups ?? []
+        remarks = found
     }
 
     /// Keeps the groups that a cell names, and adds those to `titles` that it lacks.

@@ -40,7 +40,15 @@ package struct AnswerRow: Sendable {
     private var hasSender: Bool = false
     /// Its tick, its note and its mark. They are empty until ``take(_:)``.
     private(set) var contact = Contact()
-    private var filed: FiledContact?
+    /// What its file has said about it, until the catalog has that.
+    private(set) var filed: FiledContact?
+    /// See ``PrivateFacts/waiting``.
+    private var waiting: Contact?
+    private(set) var remarks = StoredCells.Remarks()
+    /// The owner's words among its flags. They are as private as a note, so they too are empty until ``take(_:)``.
+    private(set) var ownFlags: [String] = []
+    /// Whether the one who will write has looked it up herself. A `conditional` answer then holds for her.
+    package var isOwnCheck: Bool = false
     private(set) var events: [RowEvent] = []
     /// See ``PrivateFacts/eventsOfTies``.
     private(set) var eventsOfTies: [Timestamp] = []
@@ -74,6 +82,8 @@ package struct AnswerRow: Sendable {
         joinedAt = (row.facts.joinedAt ?? learntOfJoining).map(GroupTime.at)
         leftAt = (row.facts.leftAt ?? learntOfLeaving).map(GroupTime.at)
         filed = row.facts.filed
+        waiting = row.facts.waiting
+        if let stored = stored.remarks { remarks = stored }
         let senders: Senders? = dataset.terms?.senders
         if let senders, row.facts.fingerprint == senders.fingerprint { ties = row.facts.ties }
         let tiesOnBluesky: Ties? = answer?.user.screenName.platform == .bluesky ? ties : nil
@@ -94,10 +104,13 @@ package struct AnswerRow: Sendable {
         set { platformReach = newValue }
     }
 
-    /// Takes what the catalog has about its account, and adds what its file has said and the catalog does not have yet.
+    /// Takes what the catalog has about its account, and adds what files have said and the catalog does not have.
     mutating func take(_ stored: Contact) {
         contact = stored
         if let filed { contact.add(filed) }
+        if let waiting { contact.add(FiledContact(note: waiting.note, isMarked: waiting.isMarked, author: nil)) }
+        if waiting?.isContactedElsewhere == true || remarks.isContactedElsewhere { contact.isContactedElsewhere = true }
+        ownFlags = remarks.words
         if contact.isMarked || contact.isContactedElsewhere { answer?.flags.formUnion(contact.flags) }
     }
 
@@ -106,6 +119,16 @@ package struct AnswerRow: Sendable {
 
     /// Its account's present name, or `id:ID`.
     var accountName: String? { answer.map { ($0.currentName ?? $0.user.screenName.withoutVariant).folded } }
+
+    /// Equal for the rows of one account, within this process.
+    var accountHash: Int? { answer?.user.accountID?.hashValue ?? accountName?.hashValue }
+
+    /// What the look-up of its id has found, if the file's ids may be those of another system.
+    var idFinding: IDDoubt.Finding? {
+        guard remarks.hasUnprovenID, let answer, answer.checkedAt != nil else { return nil }
+        if answer.verdict == .nonexistent || answer.flags.contains(.nonexistent) { return .nobody }
+        return answer.flags.contains(.renamed) ? .otherName : answer.currentName == nil ? nil : .sameName
+    }
 
     /// The row with the values of its merged cells, for a table that may lack the rows above it.
     var withMergedValues: AnswerRow {
@@ -225,7 +248,10 @@ package struct AnswerTable: Sendable {
             case .checkedAt: Cell(row.answer?.checkedAt?.text ?? "")
             case .changedAt: Cell(change.at?.text ?? "")
             case .previousVerdict: Cell(change.from?.name ?? "")
-            case .flags: Cell(row.flags.text)
+            case .flags:
+                Cell(
+                    row.ownFlags.isEmpty
+                        ? row.flags.text : (row.flags.inOrder.map(\.rawValue) + row.ownFlags).joined(separator: " "))
             case .profile(let field):
                 profile?.text(of: field).map { Cell($0, kind: field.kind == .count ? .number : .text) } ?? Cell("")
             case .groups: Cell(row.groups)

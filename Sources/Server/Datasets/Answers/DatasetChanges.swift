@@ -67,7 +67,9 @@ package struct DatasetChanges: Sendable {
 
     private func addChanges(of member: Member, _ history: AccountHistory, to changes: SortedChanges) async throws {
         func times(for questions: [Question]) -> Range<Timestamp> {
-            history.times(in: period, for: questions, on: member.platform, by: clocks)
+            history.times(
+                in: period, for: questions, usualMaxAge: record.terms?.usualMaxAgeSeconds(on: member.platform),
+                by: clocks)
         }
         func add(_ kind: String, _ found: [AccountHistory.Change], within times: Range<Timestamp>) throws {
             for change in found where times.contains(change.at) {

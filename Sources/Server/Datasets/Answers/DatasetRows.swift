@@ -23,6 +23,11 @@ package struct DatasetRows: Sendable {
     /// The range of row numbers that the shards are asked for at a time.
     private static let widths: ClosedRange<Int> = 16...2000
 
+    /// A look at the first rows ends after so many, because reading all rows twice would double an export's time.
+    private static let sampleRows: Int = 10_000
+    /// So many look-ups are enough to judge a file's ids.
+    private static let sampleIDs: Int = 500
+
     private let access: DatasetAccess
     private let record: DatasetRecord
     private let asOf: Timestamp?
@@ -32,6 +37,8 @@ package struct DatasetRows: Sendable {
     /// How many row numbers are requested at once. It adapts to the last answer, so that large rows are not read
     /// repeatedly.
     private var width: Int = 256
+    /// Whether the file's ids mostly belong to other names; `nil` until a row's id has.
+    private var areIDsInDoubt: Bool?
 
     package init(
         of record: DatasetRecord, from row: Int = 0, asOf: Timestamp? = nil, contacts: Contacts = .included,
@@ -46,6 +53,12 @@ package struct DatasetRows: Sendable {
 
     /// The next rows with their numbers; `nil` after the last.
     package mutating func next(patiently: Bool = true) async throws -> [Row]? {
+        guard var rows = try await nextPage(patiently: patiently) else { return nil }
+        try await flagDoubtfulIDs(in: &rows)
+        return rows
+    }
+
+    private mutating func nextPage(patiently: Bool = true) async throws -> [Row]? {
         guard let first = position else { return nil }
         let page: AnsweredPage = try await access.run(
             QueryCall.rows(of: record.id, from: first, count: width, asOf: asOf), patiently: patiently)
@@ -64,7 +77,33 @@ package struct DatasetRows: Sendable {
             found += page.rows
             rest.removeAll { $0 < page.next ?? .max }
         }
-        return try await complete(found)
+        var (reader, rows): (DatasetRows, [Row]) = (self, try await complete(found))
+        try await reader.flagDoubtfulIDs(in: &rows)
+        return rows
+    }
+
+    /// A row whose id has not led to its name is doubtful, if that is so for most of the file's rows.
+    private mutating func flagDoubtfulIDs(in rows: inout [Row]) async throws {
+        let strays: [Int] = rows.indices.filter { rows[$0].row.idFinding ?? .sameName != .sameName }
+        guard !strays.isEmpty else { return }
+        if areIDsInDoubt == nil { areIDsInDoubt = try await judgeIDs(beside: rows) }
+        guard areIDsInDoubt == true else { return }
+        for place in strays { rows[place].row.answer?.flags.insert(.doubtful) }
+    }
+
+    /// - Parameter rows: they count too if the first rows have too few answers.
+    private func judgeIDs(beside rows: [Row]) async throws -> Bool {
+        var findings: [IDDoubt.Finding] = []
+        var sample = DatasetRows(of: record, asOf: asOf, contacts: .omitted, with: access)
+        while findings.count < Self.sampleIDs, sample.position ?? 0 < Self.sampleRows,
+            let page = try await sample.nextPage()
+        {
+            findings += page.compactMap(\.row.idFinding)
+        }
+        findings += rows.filter { $0.number >= sample.position ?? .max }.compactMap(\.row.idFinding)
+        var doubt = IDDoubt()
+        for finding in findings.prefix(Self.sampleIDs) { doubt.count(finding) }
+        return doubt.isRaised
     }
 
     /// Rows are large, so the loops here and in the callers use them in place.
@@ -107,12 +146,11 @@ package struct DatasetRows: Sendable {
         }
     }
 
-    /// Finds the columns of counts from the first rows, because reading all rows twice would double an export's time.
+    /// Finds the columns of counts from the first rows.
     private func countColumns() async throws -> CountColumns {
-        let sampleRows: Int = 10_000
         var counts = CountColumns(headings: record.headings, excluding: [record.accountColumn])
         var sample: DatasetRows = self
-        while !counts.isEmpty, sample.position ?? 0 < sampleRows, let rows = try await sample.next() {
+        while !counts.isEmpty, sample.position ?? 0 < Self.sampleRows, let rows = try await sample.nextPage() {
             for (_, row) in rows where row.answer != nil { counts.examine(row.ownCells) }
         }
         return counts
@@ -131,11 +169,12 @@ package struct DatasetRows: Sendable {
             scratchFolder: access.environment.scratchFolder)
         let numberColumns: CountColumns? = format == .xlsx ? try await countColumns() : nil
         var counted = ExportCounts()
+        var offered = OfferedAccounts()
         while var rows = try await next() {
             var (cells, looks): ([[Cell]], [RowLook?]) = ([], [])
             for place in rows.indices {
                 if filter.leavesRowsOut { rows[place].row.fillMergedValues() }
-                if let omission = filter.omission(of: rows[place].row) {
+                if let omission = filter.omission(of: rows[place].row, after: &offered) {
                     counted.count(omission)
                     continue
                 }

@@ -8,6 +8,12 @@ import Values
 extension DatasetAccess {
     /// The rows of these users in all datasets.
     package func personalRows(of keys: [ScreenName]) async throws -> [PersonalData.Row] {
+        try await rows(of: keys, in: allRecords()).map { PersonalData.Row($0.row.withMergedValues, of: $0.record) }
+    }
+
+    func rows(of keys: [ScreenName], in records: [DatasetRecord]) async throws -> [(
+        row: AnswerRow, record: DatasetRecord
+    )] {
         var numbers: [DatasetID: [Int]] = [:]
         for key in keys {
             var page = ShardMessages.Page(limit: CommonLimits.pageItems)
@@ -18,11 +24,11 @@ extension DatasetAccess {
                 page.after = part.next
             } while page.after != nil
         }
-        var rows: [PersonalData.Row] = []
-        for record in try await allRecords() {
+        var rows: [(row: AnswerRow, record: DatasetRecord)] = []
+        for record in records {
             guard let wanted = numbers[record.id] else { continue }
             let found: [DatasetRows.Row] = try await DatasetRows(of: record, with: self).rows(numbered: wanted)
-            rows += found.map { PersonalData.Row($0.row.withMergedValues, of: record) }
+            rows += found.map { ($0.row, record) }
         }
         return rows
     }

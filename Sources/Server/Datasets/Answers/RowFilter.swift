@@ -45,7 +45,16 @@ package struct RowFilter: Sendable {
     }
 
     /// Why a row is left out.
-    package enum Omission { case otherAnswer, marked, doubtful, contacted, contactedElsewhere }
+    package enum Omission: Hashable, Sendable {
+        case otherAnswer, marked, contacted, contactedElsewhere
+        /// It has one of ``RowFilter/unsureFlags``.
+        case flagged(AnswerFlag)
+        /// The list has an earlier row of its account.
+        case repeated
+    }
+
+    /// With these flags, the answer may be wrong, or about somebody else.
+    package static let unsureFlags: [AnswerFlag] = [.doubtful, .demo, .disputed, .unconfirmed, .conditional]
 
     /// The verdicts that `only` may name.
     package static let verdicts: [Verdict] = Service.Schema.verdict.verdicts
@@ -69,15 +78,26 @@ package struct RowFilter: Sendable {
     // MARK: The rule
 
     /// Whether the rows are people to write to.
-    var isWorkList: Bool { only != nil || reachable }
+    package var isWorkList: Bool { only?.asksForAnswers == true || reachable || notContacted }
 
-    /// The first reason that applies; `nil` if the row is kept.
+    /// Whether it may leave out rows that match. Even `only=new` has no marked or doubtful ones.
+    var holdsRowsBack: Bool { only != nil || isWorkList }
+
+    /// The first reason that applies to the row by itself; `nil` if there is none.
     func omission(of row: RowSummary) -> Omission? { matches(row) ? reasonNotToWrite(to: row) : .otherAnswer }
 
-    /// Why the row is left out whatever its answer is. A doubtful one may be about a stranger, so it stays only on request.
+    /// The same for the next row of a list. With `notContacted`, a list has each account once.
+    func omission(of row: RowSummary, after offered: inout OfferedAccounts) -> Omission? {
+        omission(of: row) ?? (notContacted && offered.repeats(row) ? .repeated : nil)
+    }
+
+    /// Why the row is left out whatever its answer is. A flag that the filter asks for is no reason.
     func reasonNotToWrite(to row: RowSummary) -> Omission? {
-        if isWorkList || notContacted, row.has(.doNotContact) { return .marked }
-        if isWorkList, row.has(.doubtful), !flags.contains(.doubtful) { return .doubtful }
+        guard holdsRowsBack else { return nil }
+        if row.has(.doNotContact) { return .marked }
+        for flag in Self.unsureFlags where row.has(flag) && !flags.contains(flag) {
+            if flag == .doubtful || isWorkList && !(flag == .conditional && row.isOwnCheck) { return .flagged(flag) }
+        }
         guard notContacted else { return nil }
         return row.isContacted ? .contacted : row.has(.contactedElsewhere) ? .contactedElsewhere : nil
     }
@@ -101,6 +121,10 @@ package struct RowFilter: Sendable {
         return omission(of: RowSummary(row))
     }
 
+    package func omission(of row: AnswerRow, after offered: inout OfferedAccounts) -> Omission? {
+        omission(of: row) ?? (notContacted && offered.repeats(row) ? .repeated : nil)
+    }
+
     package func reasonNotToWrite(to row: AnswerRow) -> Omission? {
         leavesRowsOut ? reasonNotToWrite(to: RowSummary(row)) : nil
     }
@@ -118,7 +142,7 @@ package struct RowFilter: Sendable {
     package var needsVerdicts: Bool { only?.asksForAnswers == true || changedSince != nil }
 
     package var leavesRowsOut: Bool {
-        isWorkList || notContacted || contacted || changedSince != nil || leftSince != nil || !flags.isEmpty
+        holdsRowsBack || contacted || changedSince != nil || leftSince != nil || !flags.isEmpty
             || text?.isEmpty == false
     }
 
@@ -138,5 +162,26 @@ package struct RowFilter: Sendable {
             throw .conflict(
                 "new and left need a group; name one with \"dmcheck dataset set \(record.name) --source LINK\"")
         }
+    }
+}
+
+/// The accounts that a list has so far. It keeps a 64-bit hash of each, because a list can have millions.
+package struct OfferedAccounts: Sendable {
+    private var hashes: Set<Int> = []
+
+    package init() {}
+
+    /// Adds the row's account, and returns whether the list had it.
+    package mutating func repeats(_ row: AnswerRow) -> Bool { repeats(row.accountHash) }
+
+    package mutating func repeats(_ account: NamedAccount) -> Bool {
+        repeats(account.accountID?.hashValue ?? account.screenName.withoutVariant.folded.hashValue)
+    }
+
+    mutating func repeats(_ row: RowSummary) -> Bool { repeats(row.accountHash) }
+
+    private mutating func repeats(_ hash: Int?) -> Bool {
+        guard let hash else { return false }
+        return !hashes.insert(hash).inserted
     }
 }

@@ -15,6 +15,10 @@ struct RowSummary: Sendable {
     let changedAt: Timestamp?, leftAt: Timestamp?
     /// One bit for each flag, because a view goes through a million rows.
     let flagBits: Int
+    /// See ``AnswerRow/accountHash``.
+    let accountHash: Int?
+    /// See ``AnswerRow/isOwnCheck``.
+    var isOwnCheck: Bool = false
 
     private static let bits: [AnswerFlag: Int] = Dictionary(
         uniqueKeysWithValues: AnswerFlag.allCases.enumerated().map { ($1, 1 << $0) })
@@ -27,6 +31,7 @@ extension RowSummary {
         self.init(
             verdict: row.answer?.verdict, canWrite: row.platformReach.canWrite, isReachable: row.isReachable,
             isContacted: row.contact.note.contactedAt != nil, changedAt: row.lastChange.at?.onCalendar,
-            leftAt: row.leftAt?.time?.onCalendar, flagBits: row.flags.reduce(0) { $0 | Self.bits[$1, default: 0] })
+            leftAt: row.leftAt?.time?.onCalendar, flagBits: row.flags.reduce(0) { $0 | Self.bits[$1, default: 0] },
+            accountHash: row.accountHash, isOwnCheck: row.isOwnCheck)
     }
 }

@@ -64,7 +64,7 @@ package actor AnswerCopy {
             tables: """
                 CREATE TABLE answers(number INTEGER PRIMARY KEY, row INTEGER, id TEXT, verdict INTEGER, flags INTEGER,
                     changed INTEGER, leftAt INTEGER, canWrite INTEGER, reachable INTEGER, contacted INTEGER,
-                    account TEXT, look BLOB, cells BLOB);
+                    hash INTEGER, account TEXT, look BLOB, cells BLOB);
                 CREATE TABLE wanted(text BLOB PRIMARY KEY, account TEXT) WITHOUT ROWID;
                 CREATE TABLE searched(number INTEGER PRIMARY KEY, words BLOB);
                 """)
@@ -88,10 +88,10 @@ package actor AnswerCopy {
         for flag in row.flags { flags[flag.rawValue, default: 0] += 1 }
         let summary = RowSummary(row)
         try sql.run(
-            "REPLACE INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", place, number,
+            "REPLACE INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", place, number,
             row.answer?.user.accountID?.text, Int(summary.verdict?.rawValue ?? 0), summary.flagBits,
             summary.changedAt?.milliseconds, summary.leftAt?.milliseconds, summary.canWrite, summary.isReachable,
-            summary.isContacted, row.accountName, look?.encoded(), JoinedCells(cells).bytes)
+            summary.isContacted, summary.accountHash, row.accountName, look?.encoded(), JoinedCells(cells).bytes)
     }
 
     // MARK: Ticks, notes and marks
@@ -157,7 +157,7 @@ package actor AnswerCopy {
     private func read(_ places: Range<Int>) throws -> [Row] {
         try sql.all(
             """
-            SELECT number, verdict, canWrite, reachable, contacted, changed, leftAt, flags, cells FROM answers
+            SELECT number, verdict, canWrite, reachable, contacted, changed, leftAt, flags, cells, hash FROM answers
                 WHERE number >= ? AND number < ?
                 AND NOT EXISTS(SELECT 1 FROM wanted CROSS JOIN searched
                     WHERE searched.number = answers.number AND NOT instr(words, text)
@@ -167,7 +167,8 @@ package actor AnswerCopy {
             let summary = try RowSummary(
                 verdict: Values.Verdict(rawValue: UInt8(found[1] as Int)), canWrite: found[2], isReachable: found[3],
                 isContacted: found[4], changedAt: (found[5] as Int64?).map { Timestamp(milliseconds: $0) },
-                leftAt: (found[6] as Int64?).map { Timestamp(milliseconds: $0) }, flagBits: found[7])
+                leftAt: (found[6] as Int64?).map { Timestamp(milliseconds: $0) }, flagBits: found[7],
+                accountHash: found[9])
             // Without senders there is no answer `canWrite` that a mark could change.
             let isMarked: Bool = hasSenders && summary.has(.doNotContact)
             return try Row(
@@ -187,6 +188,14 @@ package actor AnswerCopy {
             let cells: [Cell] = JoinedCells(bytes: bytes).all
             let words: String = searchedColumns.map { cells[$0].text }.joined(separator: "\n")
             try sql.run("REPLACE INTO searched VALUES(?, ?)", place, words.lowercasedUTF8)
+        }
+    }
+
+    /// The dataset's numbers of the rows before `end` that are about the same accounts as these rows.
+    func numbers(before end: Int, ofAccountsIn rows: [DatasetRows.Row]) throws -> [Int] {
+        try sql.run("CREATE INDEX IF NOT EXISTS answers_hash ON answers(hash, row)")
+        return try Set(rows.compactMap(\.row.accountHash)).flatMap { hash in
+            try sql.all("SELECT row FROM answers WHERE hash = ? AND row < ?", hash, end) { try $0[0] as Int }
         }
     }
 

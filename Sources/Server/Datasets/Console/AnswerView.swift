@@ -6,7 +6,7 @@ import ShardStore
 import Tables
 import Values
 
-/// A filtered and sorted view of an answer table. Its memory use does not grow with the table.
+/// A filtered and sorted view of an answer table. Only the ``OfferedAccounts`` of a work list are held in memory.
 package struct AnswerView: Sendable {
     package let copy: AnswerCopy
     package var filter: RowFilter = RowFilter()
@@ -52,8 +52,9 @@ package struct AnswerView: Sendable {
         guard let last = try await copy.find(row: number) else { return 0 }
         let lastKey: [UInt8] = key(of: last.cells)
         var position: Int = 0
+        var offered = OfferedAccounts()
         try await copy.scan(having: texts) { rows in
-            for row in rows where shows(row) {
+            for row in rows where shows(row, after: &offered) {
                 let own: [UInt8] = key(of: row.cells)
                 let isPassed: Bool = own == lastKey ? row.number <= last.place : own.lexicographicallyPrecedes(lastKey)
                 if isPassed { position += 1 }
@@ -67,16 +68,17 @@ package struct AnswerView: Sendable {
         let order = try RowOrder(keeping: positions.upperBound, in: scratchFolder)
         var view = DatasetView(headingsOf: copy.table)
         var groups = Groups()
-        var omitted = ExportCounts()
+        var leftOut = DatasetView.LeftOut()
+        var (offered, inWorkList) = (OfferedAccounts(), OfferedAccounts())
         var byContact = DatasetView.ByContact()
         let (worklist, contacted, all) = (tab(isWorkList: true), tab(contacted: true), tab())
         try await copy.scan(having: texts) { rows in
             for row in rows where matches(row) {
-                if worklist.omission(of: row.summary) == nil { byContact.worklist += 1 }
+                if worklist.omission(of: row.summary, after: &inWorkList) == nil { byContact.worklist += 1 }
                 if contacted.omission(of: row.summary) == nil { byContact.contacted += 1 }
                 if all.omission(of: row.summary) == nil { byContact.all += 1 }
-                if let omission = filter.omission(of: row.summary) {
-                    omitted.count(omission)
+                if let omission = filter.omission(of: row.summary, after: &offered) {
+                    leftOut.count(omission)
                     continue
                 }
                 view.matching += 1
@@ -99,7 +101,7 @@ package struct AnswerView: Sendable {
         (view.total, view.flags, view.choices) = await (copy.count, copy.flags, copy.choices)
         view.groups = groups.largest
         view.byContact = byContact
-        if filter.isWorkList || filter.notContacted { view.leftOut = omitted.leftOut }
+        if filter.holdsRowsBack { view.leftOut = leftOut }
         return view
     }
 
@@ -108,8 +110,9 @@ package struct AnswerView: Sendable {
         async throws
     {
         let order = try RowOrder(keeping: .max, in: scratchFolder)
+        var offered = OfferedAccounts()
         try await copy.scan(having: texts) { rows in
-            for row in rows where shows(row) { try order.add(key(of: row.cells), number: row.number) }
+            for row in rows where shows(row, after: &offered) { try order.add(key(of: row.cells), number: row.number) }
         }
         let writer = try TableWriter(format, headings: copy.table.headings, scratchFolder: scratchFolder)
         while case let numbers = try order.next(500), !numbers.isEmpty {
@@ -128,7 +131,10 @@ package struct AnswerView: Sendable {
         return cells.isEmpty || cells.allSatisfy { row.cells[$0.key] == $0.value }
     }
 
-    private func shows(_ row: AnswerCopy.Row) -> Bool { filter.omission(of: row.summary) == nil && matches(row) }
+    private func shows(_ row: AnswerCopy.Row, after offered: inout OfferedAccounts) -> Bool {
+        filter.omission(of: row.summary) == nil && matches(row)
+            && filter.omission(of: row.summary, after: &offered) == nil
+    }
 
     /// The filter of one of the console's tabs, which differ only in whom they show of the matching rows.
     private func tab(isWorkList: Bool = false, contacted: Bool = false) -> RowFilter {

@@ -1,56 +1,23 @@
-import Foundation
-import ShardMessages
 import Tables
 import Values
 
 /// Where a file has ticks, notes and marks, and what its cells say.
 package struct ContactColumns: Sendable {
-    /// What a cell says about whether its account was contacted.
-    enum Tick: Hashable {
-        case notContacted
-        case contacted(at: Timestamp?)
-        /// The cell has more than a tick, but is no certain date.
-        case unclear
-
-        private static let noWords: Set<String> = ["no", "false", "0", "-"]
-        private static let yesWords: Set<String> = ["yes", "true", "1", "x", "✓", "✔"]
-
-        init(_ cell: String) {
-            let text: String = cell.isEmpty ? "" : cell.trimmingCharacters(in: .whitespacesAndNewlines)
-            if text.isEmpty || Self.noWords.contains(text.lowercased()) {
-                self = .notContacted
-            } else if Self.yesWords.contains(text.lowercased()) {
-                self = .contacted(at: nil)
-            } else if let time = CellDate(text).time, time > .never {
-                self = .contacted(at: time)
-            } else {
-                self = .unclear
-            }
-        }
-
-        /// - Parameter now: the time of a tick without a date.
-        func time(now: Timestamp) -> Timestamp? {
-            switch self {
-            case .notContacted: nil
-            case .contacted(let time): time ?? now
-            case .unclear: now
-            }
-        }
-    }
-
     /// Words that make a heading look like a record of who was contacted.
     private static let tickWords: Set<String> = [
-        "contacted", "contactedat", "messaged", "pitched", "sent", "written", "dmed", "dmsent", "reached",
+        "contacted", "messaged", "pitched", "sent", "written", "dmed", "dmsent", "reached",
     ]
     private static let negations: Set<String> = ["not", "never", "don", "dont", "no", "be"]
 
-    /// The columns `contactedAt` and `note` of an answer table. A `note` alone is the owner's column.
+    var records: RecordColumns
+    /// The columns `contactedAt` and `note` of an answer table, which become the dataset's. All others stay the owner's.
     let pair: (time: Int, note: Int?)?
-    /// The column of the owner's that has ticks.
+    /// A further column with ticks, which the owner has named.
     let ticks: Int?
 
     /// - Parameter contactedColumn: the heading of ``ticks``.
     package init(of layout: TableLayout, contactedColumn: String? = nil) throws(TableError) {
+        records = RecordColumns(of: layout)
         let own: [Int] = layout.headings.indices.filter { $0 != layout.accountColumn }
         /// The heading with the most prefixes is dmcheck's, because it has made way for the others. Next comes the one
         /// that is spelt as dmcheck does.
@@ -78,34 +45,33 @@ package struct ContactColumns: Sendable {
             field: "contactedColumn")
     }
 
-    /// The columns that `check` reads as contacts, but an upload does not.
-    func unusedColumns(in layout: TableLayout) -> [Int] {
-        layout.columns(headed: "contactedAt").filter { ![layout.accountColumn, pair?.time, ticks].contains($0) }
+    /// When the row's account was contacted, by any of the columns; `nil` if it was not.
+    ///
+    /// - Parameter now: the time of a tick without a date.
+    func contactTime(in row: TableRow, now: Timestamp) -> Timestamp? {
+        let named: Tick? = ticks.flatMap { records.contacts.contains($0) ? nil : Tick(row.text(in: $0)) }
+        return pair.flatMap { row.tick(in: $0.time).time(now: now) } ?? named?.time(now: now)
+            ?? records.contact(in: row).time(now: now)
     }
 
-    /// A heading that seems to say who was contacted, to offer as `contactedColumn`.
+    /// A heading that seems to say who was contacted and is not read as that, to offer as `contactedColumn`.
     package func suggestion(in layout: TableLayout) -> String? {
-        if let column = unusedColumns(in: layout).first { return layout.headings[column] }
-        return layout.headings.enumerated().first { column, heading in
+        layout.headings.enumerated().first { column, heading in
             let words = Set(heading.lowercased().split { !$0.isLetter }.map(String.init))
-            return column != layout.accountColumn && column != pair?.time && !words.isDisjoint(with: Self.tickWords)
-                && words.isDisjoint(with: Self.negations)
+            return column != layout.accountColumn && !records.all.contains(column)
+                && !words.isDisjoint(with: Self.tickWords) && words.isDisjoint(with: Self.negations)
         }?.element
     }
 
-    /// What a preview says about the pair.
-    package func hint(about layout: TableLayout) -> String? {
-        guard let pair else { return nil }
-        let time: String = TableError.quoted(layout.headings[pair.time])
-        guard let note = pair.note else { return "the column \(time) records who was contacted" }
-        return
-            "the columns \(time) and \(TableError.quoted(layout.headings[note])) are imported as contacts and notes"
-    }
-
-    /// The text that a row shows in a column, which may come from a merged cell above.
-    static func text(of row: TableRow, in column: Int?) -> String {
-        guard let column else { return "" }
-        let own: Cell? = row.cells.dropFirst(column).first
-        return (row.mergedValues.first { $0.column == column }?.cell ?? own)?.text ?? ""
+    /// What a preview says about the columns that are read.
+    package func hints(about layout: TableLayout) -> [String] {
+        func name(_ column: Int) -> String { TableError.quoted(layout.headings[column]) }
+        let contacts: [String] = records.contacts.map { column in
+            guard column == pair?.time, let note = pair?.note else {
+                return "the column \(name(column)) records who was contacted"
+            }
+            return "the columns \(name(column)) and \(name(note)) are imported as contacts and notes"
+        }
+        return contacts + records.marks.map { "the column \(name($0)) records who must not be contacted" }
     }
 }

@@ -13,51 +13,51 @@ final class ContactImport {
     private static let batch: (rows: Int, bytes: Int) = (2000, 1 << 20)
 
     private let access: DatasetAccess
-    private let columns: ContactColumns
-    private let headings: [String]
+    private var columns: ContactColumns
+    private var headings: [String]
     /// The dataset that is replaced, to whose notes the file's are added.
     private let replaced: DatasetRecord?
     private let now: Timestamp
-    private let takesPair: Bool
+    /// The state version in force.
+    private let version: UInt32
+    private let inherited: WaitingContacts?
     private let waiting: StatementCache?
     private var lastReleased: Int = 0
     /// The first line whose note is too long, and the first whose `contactedAt` is no certain date.
     private var longNote: Int?, unclearTime: Int?
     private var tally = DatasetTally()
     private var marks: Int = 0
-    /// Whether the owner's column of ticks is headed `contactedAt`, in which `NA` and the like count as empty.
-    private let ticksAreTimes: Bool
-    /// The unused columns that have had a contact which no other column has.
-    private var columnsWithLostContacts: Set<Int> = []
 
-    /// - Parameter version: the state version in force. Before contacts came, the pair stays the owner's.
     init(
-        of layout: TableLayout, contactedColumn: String?, replacing replaced: DatasetRecord?, version: UInt32,
-        with access: DatasetAccess
+        of layout: TableLayout, contactedColumn: String?, replacing replaced: DatasetRecord?,
+        inheriting inherited: WaitingContacts?, version: UInt32, with access: DatasetAccess
     ) throws {
         self.access = access
         self.replaced = replaced
+        self.inherited = inherited
+        self.version = version
         columns = try ContactColumns(of: layout, contactedColumn: contactedColumn)
         headings = layout.headings
-        ticksAreTimes = columns.ticks.map(layout.columns(headed: "contactedAt").contains) ?? false
         now = access.environment.now()
-        takesPair = columns.pair != nil && version >= StateVersion.contacts
         let tables: String = """
             CREATE TABLE rows(number INTEGER PRIMARY KEY, row BLOB);
             CREATE TABLE texts(account TEXT PRIMARY KEY, text TEXT) WITHOUT ROWID;
             """
-        waiting = takesPair ? try .scratch(in: access.environment.scratchFolder, tables: tables) : nil
+        waiting = columns.pair == nil ? nil : try .scratch(in: access.environment.scratchFolder, tables: tables)
     }
 
     /// Returns the rows that can be stored at once.
     func add(_ rows: [TableRow], of layout: TableLayout) async throws -> [UploadRow] {
-        let tickColumns: [Int] = [columns.ticks, takesPair ? columns.pair?.time : nil].compactMap(\.self)
-        try ContactedCells(in: tickColumns, headings: headings).requireValues(in: rows)
-        let read: [UploadRow] = rows.map { UploadRow($0, contact: contact(in: $0)) }
-        for column in columns.unusedColumns(in: layout) {
-            let cells = ContactedCells(in: [column], headings: layout.headings)
-            let isLost = zip(rows, read).contains { cells.showContact(in: $0) && $1.contact.note.contactedAt == nil }
-            if isLost { columnsWithLostContacts.insert(column) }
+        // In JSON, a later row may bring a new key.
+        columns.records = RecordColumns(of: layout)
+        headings = layout.headings
+        let records: RecordColumns = columns.records
+        try records.requireValues(
+            in: rows, columns: records.marks + records.contacts + [columns.ticks].compactMap(\.self))
+        let read: [UploadRow] = try rows.map { row in
+            var upload = try UploadRow(row, contact: contact(in: row))
+            try upload.cells.keepRemarks(about: row, version: version)
+            return upload
         }
         guard let waiting else { return counted(read) }
         if longNote == nil { try await findLongNote(in: read, lines: rows.map(\.line), waiting) }
@@ -85,11 +85,6 @@ final class ContactImport {
 
     /// Takes the columns out of the file's layout, and says what was done.
     func finish(_ layout: inout TableLayout) {
-        let lost = columnsWithLostContacts.sorted().map { TableError.quoted(layout.headings[$0]) }
-        layout.notes.hints += lost.map {
-            "the column \($0) is not read as contacts, so those people will be offered again; to take them from it, "
-                + "add the file with --replace --contacted-column \($0)"
-        }
         for column in takenColumns {
             layout.headings.remove(at: column)
             if column < layout.accountColumn { layout.accountColumn -= 1 }
@@ -99,21 +94,18 @@ final class ContactImport {
 
     /// The columns that are no longer the owner's, the last one first.
     private var takenColumns: [Int] {
-        guard takesPair, let pair = columns.pair else { return [] }
+        guard let pair = columns.pair else { return [] }
         let time: Int? = unclearTime == nil ? pair.time : nil
         let note: Int? = longNote == nil ? pair.note : nil
         return [time, note].compactMap(\.self).sorted(by: >)
     }
 
-    private func contact(in row: TableRow) -> FiledContact {
-        let pair: (time: Int, note: Int?)? = takesPair ? columns.pair : nil
-        let tick = ContactColumns.Tick(ContactColumns.text(of: row, in: pair?.time).answerText)
-        if tick == .unclear { unclearTime = unclearTime ?? row.line }
-        let ownText = ContactColumns.text(of: row, in: columns.ticks)
-        let own = ContactColumns.Tick(ticksAreTimes ? ownText.answerText : ownText)
-        var note = RowNote(contactedAt: tick.time(now: now) ?? own.time(now: now))
-        note.merge(text: ContactColumns.text(of: row, in: pair?.note))
-        return FiledContact(note: note, isMarked: row.lasting.marks.contains(.doNotContact), author: access.author)
+    private func contact(in row: TableRow) throws -> FiledContact {
+        if let pair = columns.pair, row.tick(in: pair.time) == .unclear { unclearTime = unclearTime ?? row.line }
+        var note = RowNote(contactedAt: columns.contactTime(in: row, now: now))
+        note.merge(text: row.text(in: columns.pair?.note))
+        let own = FiledContact(note: note, isMarked: row.lasting.marks.contains(.doNotContact), author: access.author)
+        return try inherited?.add(to: own, of: row.user) ?? own
     }
 
     /// Works out each account's note as the catalog will, from its stored text and its rows so far.
@@ -155,10 +147,6 @@ final class ContactImport {
         guard let pair = columns.pair else { return hints }
         let time: String = TableError.quoted(headings[pair.time])
         let note: String? = pair.note.map { TableError.quoted(headings[$0]) }
-        if !takesPair {
-            let kept: String = note.map { "\(time) and \($0) stay your own columns" } ?? "\(time) stays your own column"
-            hints.append("\(kept), because the cluster has nodes of an earlier release")
-        }
         if let longNote, let note {
             hints.append(
                 "\(note) stays your own column, because the note in row \(longNote) would be too long: the limit is "

@@ -38,7 +38,8 @@ extension Endpoints {
         let dataset: DatasetPace = try await pace(of: operation.name, call)
         let record: DatasetRecord = dataset.record
         let folder: String = environment.scratchFolder
-        let filter = try RowFilter(operation, of: record)
+        let filter = try RowFilter(operation)
+        try await access(call).require(filter, fits: record)
         let copy: AnswerCopy
         var outdatedSince: Timestamp?
         if operation.glimpse, operation.format == nil {
@@ -79,7 +80,7 @@ extension Endpoints {
 }
 
 extension RowFilter {
-    fileprivate init(_ operation: ViewDataset, of record: DatasetRecord) throws {
+    fileprivate init(_ operation: ViewDataset) throws {
         try self.init(only: operation.only, changedSince: operation.changedSince)
         leftSince = operation.leftSince
         reachable = operation.worklist
@@ -91,7 +92,6 @@ extension RowFilter {
             }
             flags.insert(flag)
         }
-        try requireColumns(in: record)
     }
 }
 

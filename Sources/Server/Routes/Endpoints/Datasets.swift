@@ -3,6 +3,7 @@ import Coding
 import Coordinator
 import Cryptography
 import Datasets
+import Foundation
 import HTTPServer
 import ShardMessages
 import Tables
@@ -39,6 +40,9 @@ extension Endpoints {
                 let record: DatasetRecord = try await readable(operation.name, call).record
                 var graph = FollowGraph(of: record, asOf: operation.asOf, with: access(call))
                 graph.isWithin = operation.within
+                graph.columns =
+                    operation.columns?.split(separator: ",").map { $0.trimmingCharacters(in: .whitespaces) } ?? []
+                try graph.requireColumns()
                 return .stream(format.contentType) { [graph] write in
                     let summary: FollowGraph.Summary = try await graph.write(format, to: write)
                     var counts: ExportCounts = summary.counts
@@ -69,6 +73,9 @@ extension Endpoints {
                 return .with { ($0.requeued, $0.running, $0.unsuitable) = (sum.requeued, sum.running, []) }
             }.withOptionalBody,
             Route(DeleteDataset.self) { operation, call in
+                if !operation.force {
+                    try await access(call).requireNoRecords(in: access(call).record(named: operation.name))
+                }
                 try await access(call).remove(operation.name)
                 return Done()
             },
@@ -132,7 +139,7 @@ extension Endpoints {
         )
         let options = ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: environment.scratchFolder)
         var preview: DatasetPreview = DatasetPreview()
-        var contactHint: String?
+        var contactHints: [String] = []
         var campaign = EarlierCampaign()
         let removed: RemovedRows? = try await removedRows(of: operation.replaces, call)
         do {
@@ -144,7 +151,7 @@ extension Endpoints {
                 (preview.otherSheets, preview.reading) = (layout.shape.otherSheets, FileReading(layout.notes))
                 let contacts = try ContactColumns(of: layout)
                 preview.contactedColumn = contacts.suggestion(in: layout)
-                contactHint = contacts.hint(about: layout)
+                contactHints = contacts.hints(about: layout)
                 campaign.add(rows)
                 try removed?.add(rows, of: layout)
                 preview.rows += rows.prefix(Self.previewRows - preview.rows.count).map { row in
@@ -161,10 +168,7 @@ extension Endpoints {
             if preview.rows.isEmpty || removed != nil { throw HTTPProblem(error).closing() }
         }
         if stateVersion < StateVersion.contacts { preview.contactedColumn = nil }
-        let contactHints: [String?] = [
-            stateVersion >= StateVersion.contacts ? contactHint : nil, campaign.hintAboutContacts,
-        ]
-        let hints: [String] = (preview.reading?.hints ?? []) + contactHints.compactMap(\.self)
+        let hints: [String] = (preview.reading?.hints ?? []) + contactHints
         if !hints.isEmpty { preview.reading?.hints = hints }
         if !campaign.senders.isEmpty { preview.senders = campaign.senders }
         preview.removedRows = try await removed?.count()
@@ -209,7 +213,7 @@ extension Endpoints {
         filter.notContacted = operation.notContacted
         if filter.notContacted { try await access(call).requireContacts() }
         let (record, count) = try await readable(operation.name, call)
-        try filter.requireColumns(in: record)
+        try await access(call).require(filter, fits: record)
         if format == .xlsx, !filter.leavesRowsOut, count >= TableLimits.sheetRows {
             throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
         }
@@ -220,20 +224,35 @@ extension Endpoints {
         }
     }
 
+    /// The whole table, if an account has several rows in it.
+    private func copyIfRepeating(_ record: DatasetRecord, _ call: Call) async throws -> AnswerCopy? {
+        guard case let progress?? = try await access(call).progress(of: [record]).first,
+            progress.rows - progress.invalid > progress.accounts()
+        else { return nil }
+        return try await answerCopies.copy(
+            of: record, progress, mayBeBehind: true, with: environment.datasets(for: call.caller)
+        ).copy
+    }
+
     private func listRows(_ operation: ListDatasetRows, _ call: Call) async throws -> Answer {
         var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         filter.text = operation.q?.lowercased()
         filter.notContacted = operation.notContacted
         if filter.notContacted { try await access(call).requireContacts() }
         let record: DatasetRecord = try await access(call).record(named: operation.name)
-        try filter.requireColumns(in: record)
+        try await access(call).require(filter, fits: record)
         let table = AnswerTable(of: record)
         let keys: [String] = TableWriter.keys(for: table.headings)
-        var rows = DatasetRows(of: record, from: try RowCursor.row(call.page.cursor, of: record), with: access(call))
+        let first: Int = try RowCursor.row(call.page.cursor, of: record)
+        var rows = DatasetRows(of: record, from: first, with: access(call))
+        let earlier: AnswerCopy? = filter.notContacted && first > 0 ? try await copyIfRepeating(record, call) : nil
+        var offered = OfferedAccounts()
         var (items, bytes, next): ([[UInt8]], Int, Int?) = ([], 0, nil)
         for _ in 0..<Self.readsPerPage where next == nil {
-            for (number, row) in try await rows.next(patiently: false) ?? [] where next == nil {
-                guard let row = filter.shown(row) else { continue }
+            let page: [DatasetRows.Row] = try await rows.next(patiently: false) ?? []
+            try await earlier?.addOffered(before: first, among: page, by: filter, to: &offered, reading: rows)
+            for (number, row) in page where next == nil {
+                guard let row = filter.shown(row), filter.omission(of: row, after: &offered) == nil else { continue }
                 guard items.count < call.page.limit, bytes < Self.bytesPerPage else {
                     next = number
                     continue

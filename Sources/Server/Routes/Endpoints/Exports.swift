@@ -19,7 +19,8 @@ extension Endpoints {
         case (.users, .csv): return try await exportUsers(operation, call, as: CSVExport.users)
         case (.doNotContact, .ndjson):
             return try await exportMarks(operation, call, as: NDJSONExport<MarkedAccount> { $1.write($0) })
-        case (.doNotContact, .csv): return try await exportMarks(operation, call, as: CSVExport.marks)
+        case (.doNotContact, .csv):
+            return try await exportMarks(operation, call, as: CSVExport.marks, withoutIDs: true)
         case (.users, .graphml), (.accounts, .graphml), (.doNotContact, .graphml):
             throw MalformedCall(.invalidRequest("graphml is a format for follows and relations.", field: "format"))
         case (.relations, .ndjson):
@@ -117,14 +118,18 @@ extension Endpoints {
             format, [{ try await call.run(RelationsCall(of: .everyone, filter: filter, page: $0)) }])
     }
 
-    private func exportMarks(_ operation: Export, _ call: Call, as format: some FileFormat<MarkedAccount>) async throws
-        -> Answer
-    {
+    /// - Parameter withoutIDs: whether it also has the marks that have no id yet. Programs that read JSON expect one.
+    private func exportMarks(
+        _ operation: Export, _ call: Call, as format: some FileFormat<MarkedAccount>, withoutIDs: Bool = false
+    ) async throws -> Answer {
         guard operation.service == nil, operation.asOf == nil else {
             let field: String = operation.service == nil ? "asOf" : "service"
             throw MalformedCall(.invalidRequest("\(field) does not work in an export of do-not-contact.", field: field))
         }
-        return try await stream(format, [{ try await markedAccounts($0, call) }])
+        // These are read first, so that a mark which gets its id meanwhile is not missed.
+        let waiting: [MarkedAccount] = withoutIDs ? try await access(call).waitingMarks() : []
+        return try await stream(
+            format, [{ try await markedAccounts($0, call) }, { _ in Listing(items: waiting, next: nil) }])
     }
 
     private typealias PageReader<Item: Hashable & Sendable> = @Sendable (PageRequest) async throws -> Listing<Item>
@@ -205,8 +210,8 @@ extension CSVExport<ShardMessages.Relation> {
 }
 
 extension CSVExport<MarkedAccount> {
-    static let marks = CSVExport(header: "account,accountID,markedAt\r\n") {
-        [$0.account, $0.accountID, Timestamp($0.markedAt).text]
+    static let marks = CSVExport(header: "account,accountID,markedAt,doNotContact\r\n") {
+        [$0.account, $0.accountID, Timestamp($0.markedAt).text, "yes"]
     }
 }
 
@@ -268,6 +273,7 @@ extension JSONWriter {
             $0.field("account", marked.account)
             $0.field("accountID", marked.accountID)
             $0.field("markedAt", time: Timestamp(marked.markedAt))
+            $0.field("doNotContact", true)
         }
     }
 

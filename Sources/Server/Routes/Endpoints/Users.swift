@@ -1,6 +1,7 @@
 import API
 import Coordinator
 import Datasets
+import HTTPServer
 import HashRing
 import ShardMessages
 import Values
@@ -36,7 +37,7 @@ extension Endpoints {
                 return Page(page) { API.Relation($0, of: found.listOwner) }
             },
             Route(ShowOwner.self, handler: owner),
-            Route(DeleteUser.self, handler: delete),
+            Route(custom: DeleteUser.self, handler: delete),
             Route(UnblockUser.self) { operation, call in
                 let command: Command = .graph(.block(operation.screenName, false))
                 if stateVersion >= StateVersion.accounts {
@@ -109,8 +110,10 @@ extension Endpoints {
         if !isKnown, stateVersion >= StateVersion.personalData {
             isKnown = try await person(named: operation.screenName, call).hasKnownAnswers
         }
+        let isMarked: Bool = try await access(call).isMarked(account, under: found.keys)
         return .with {
             $0.isKnown = isKnown
+            $0.doNotContact = isMarked ? true : nil
             $0.accountID = account?.text
             $0.screenName = seen?.name?.folded
             $0.lastSeenAt = seen.flatMap { $0.at.milliseconds > 0 ? $0.at.date : nil }
@@ -123,18 +126,19 @@ extension Endpoints {
     }
 
     /// Deletes the account under all its names. The shards would find its other users by themselves, but later.
-    private func delete(_ operation: DeleteUser, _ call: Call) async throws -> Done {
+    ///
+    /// The deletion erases the mark `doNotContact`, so a block takes its place.
+    private func delete(_ operation: DeleteUser, _ call: Call) async throws -> Answer {
         let name: ScreenName = operation.screenName
         let found: AccountLocation = try await call.run(AccountCall(name: name, search: .withoutID))
+        let account: AccountID? = try await account(found.account, named: name, call)
+        let blocks: Bool = operation.block ? true : try await access(call).isMarked(account, under: found.keys)
         // The account may be deleted already. Every shard knows its names and its id then.
-        if operation.block, stateVersion >= StateVersion.accounts {
+        if blocks, stateVersion >= StateVersion.accounts {
             try await call.run(BroadcastCall(.graph(.block(name, true))))
         }
-        let account: AccountID? = try await account(found.account, named: name, call)
-        for key in found.keys {
-            try await call.run(UserDeletionCall(name: key, blocks: operation.block, account: account))
-        }
-        return Done()
+        for key in found.keys { try await call.run(UserDeletionCall(name: key, blocks: blocks, account: account)) }
+        return blocks ? Answer.noContent.with(DeleteUser.blockedField, "true") : .noContent
     }
 }
 

@@ -82,14 +82,14 @@ struct ContactRouteTests {
                     "h3.example", "h2.example", "h1.example",
                 ])
             try await office.call(.DELETE, "do-not-contact/did:plc:person0")
-            try await office.call(.DELETE, "users/h2.example")
+            #expect(try await office.call(.DELETE, "users/h2.example").headers["X-Dmcheck-Blocked"] == ["true"])
+            #expect(try await office.call(.DELETE, "users/h4.example").headers["X-Dmcheck-Blocked"] == [])
             let file = try await office.call(.GET, "export?what=do-not-contact").text
-            #expect(file.wholeMatch(of: /account,accountID,markedAt\r\nh3.example,did:plc:person2,\S+Z\r\n/) != nil)
-            try await office.add("later", Self.people, header: "handle,did")
             #expect(
-                try await office.table("later").map { $0.flags.contains("doNotContact") } == [
-                    false, false, true, false,
-                ])
+                file.wholeMatch(
+                    of: /account,accountID,markedAt,doNotContact\r\nh3.example,did:plc:person2,\S+Z,yes\r\n/) != nil)
+            #expect(try await office.add("later", Self.people, header: "handle,did")["blocked"] == 1)
+            #expect(try await office.table("later").map { $0.flags.contains("doNotContact") } == [false, true, false])
             for path in ["do-not-contact", "contacts/did:plc:person2", "datasets/later/notes/did:plc:person2"] {
                 let answer = try await office.node.api.raw(.GET, "/v1/\(path)", token: office.volunteer.token)
                 #expect(answer.status == 403, "\(path)")
@@ -105,7 +105,10 @@ struct ContactRouteTests {
             try await office.note("own", 2, ["doNotContact": true])
             let table = try await office.table("own")
             let file = try await office.call(.GET, "datasets/own/export?format=\(format)").text
-            try await office.call(.DELETE, "datasets/own")
+            let refusal = try await office.node.api.operate(.DELETE, "/v1/datasets/own")
+            #expect(refusal.status == 409)
+            #expect(refusal.text.contains("has 1 contact and 1 note"))
+            try await office.call(.DELETE, "datasets/own?force=true")
             try await office.call(.DELETE, "do-not-contact/did:plc:person1")
             for _ in 1...2 {
                 let added = try await office.add("own?replace=true", [], header: file)
@@ -131,9 +134,9 @@ struct ContactRouteTests {
                 #expect(try await office.column("note", "winter") == ["old", "old\nnew", "typed", "nobody"])
                 #expect(try await office.column("contactedAt", "winter") == [tick, "2026-03-04T10:00:00.000Z", "", ""])
                 #expect(try await office.table("winter")[2].flags.contains("doNotContact"))
+                #expect(try await office.table("other")[0].flags.contains("doNotContact"))
                 try await office.work(in: &sky)
             }
-            #expect(try await office.column("flags", "other") == ["doNotContact"])
         }
     }
 
@@ -181,7 +184,7 @@ struct ContactRouteTests {
         }
     }
 
-    @Test("the case and the spaces of the headings do not matter, and an unused column of contacts is named")
+    @Test("the case and the spaces of the headings do not matter, and any list may have a column of contacts")
     func spellings() async throws {
         try await run { office, _ in
             let spellings = ["Contacted at,Note", "ContactedAt, note", "contactedAt ,NOTE", "DMCHECK_CONTACTEDAT,note"]
@@ -190,7 +193,6 @@ struct ContactRouteTests {
                 let added = try await office.add("table\(number)", rows, header: Self.answerHeader + "," + pair)
                 #expect(added["contacted"] == 1, "\(pair)")
                 #expect(try await office.column("note", "table\(number)") == ["pitched"])
-                #expect(!added["reading"]["hints"].description.contains("--contacted-column"))
             }
 
             let rows = ["h1.example,did:plc:person0,2026-03-04", "h2.example,did:plc:person1,NA"]
@@ -200,14 +202,12 @@ struct ContactRouteTests {
             let own = try await office.add("own", ["h1.example,2026-03-04"], header: "handle,Contacted at")
             let both = try await office.add(
                 "both", [Self.answered(1) + ",,2026-03-04"], header: Self.answerHeader + ",contactedAt,Contacted at")
-            for added in [own, both] {
-                let hints = added["reading"]["hints"].array.compactMap(\.string)
-                #expect(hints.contains { $0.contains("--contacted-column") && $0.contains("Contacted at") })
-            }
+            let plain = try await office.add("plain", ["h1.example,yes", "h2.example,no"], header: "handle,contacted")
+            for added in [own, both, plain] { #expect(added["contacted"] == 1) }
         }
     }
 
-    @Test("contactedAt counts without note, and an upload says what it does not take from an answer table")
+    @Test("contactedAt counts without note, contactedElsewhere stays, and the senders are only named")
     func partsOfAnAnswerTable() async throws {
         try await run { office, _ in
             let header = "handle,accountID,currentName,verdict,canWrite,why,via,checkedAt,flags,contactedAt"
@@ -221,9 +221,7 @@ struct ContactRouteTests {
             #expect(added["reading"]["hints"].description.contains("--from me.example,you.example"))
             let preview = try await office.preview([header] + rows)
             #expect(preview["senders"] == ["me.example", "you.example"])
-            for answer in [added, preview] {
-                #expect(answer["reading"]["hints"].description.contains("1 row has the flag contactedElsewhere"))
-            }
+            #expect(try await office.lines("datasets/back/export?format=ndjson&notContacted=true") == [])
         }
     }
 

@@ -80,7 +80,7 @@ struct ViewAgainstExportTests {
 
     private func compare(_ filter: Filter, on rows: [Row], at office: Office) async throws {
         let query = filter.query
-        let expected = rows.filter(filter.keeps).map(\.cells)
+        let expected = filter.kept(of: rows).map(\.cells)
         #expect(try await office.lines("datasets/spring/view?format=ndjson&\(query)") == expected, "\(query)")
         if filter.isForExportsToo {
             #expect(try await office.lines("datasets/spring/export?format=ndjson&\(query)") == expected, "\(query)")
@@ -92,7 +92,7 @@ struct ViewAgainstExportTests {
         for (name, tab) in ["worklist": "worklist", "contacted": "contacted", "all": ""] {
             var other = filter
             other.tab = tab
-            #expect(page["byContact"][name].int == rows.count(where: other.keeps), "\(name) of \(query)")
+            #expect(page["byContact"][name].int == other.kept(of: rows).count, "\(name) of \(query)")
         }
         if !page["leftOut"].isNull {
             let marked = rows.count { filter.matches($0) && $0.has("doNotContact") }
@@ -153,11 +153,21 @@ private struct Filter {
         return !conditions.contains(false)
     }
 
-    func keeps(_ row: Row) -> Bool {
-        if !only.isEmpty || tab == "worklist" {
+    func kept(of rows: [Row]) -> [Row] {
+        var accounts: Set<String> = []
+        return rows.filter(keeps).filter { row in
+            guard isForWriting, let id = row.cells["accountID"].string, id != "" else { return true }
+            return accounts.insert(id).inserted
+        }
+    }
+
+    private var isForWriting: Bool { ["notContacted", "worklist"].contains(tab) }
+
+    private func keeps(_ row: Row) -> Bool {
+        if !only.isEmpty || isForWriting {
             if row.has("doNotContact") || row.has("doubtful") && further["flags"] == nil { return false }
         }
-        if ["notContacted", "worklist"].contains(tab), row.isTicked || row.has("doNotContact") { return false }
+        if isForWriting, row.isTicked { return false }
         return matches(row)
     }
 }

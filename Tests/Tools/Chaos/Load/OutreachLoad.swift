@@ -92,7 +92,7 @@ final class OutreachLoad: Sendable {
             return await operate.send(.PUT, "/v1/datasets/\(upload.name)?\(upload.query)", to: node, body: table)
         case .recheck(let name): return await send(.POST, "datasets/\(name)/rechecks", [:])
         case .progress(let name), .read(let name): return await send(.GET, "datasets/\(name)")
-        case .remove(let name): return await send(.DELETE, "datasets/\(name)")
+        case .remove(let name): return await send(.DELETE, "datasets/\(name)?force=true")
         case .delete(let account): return await send(.DELETE, "users/id:\(account)")
         case .edit(let name, let account, let edit):
             return await send(
