@@ -8,6 +8,8 @@ package enum Limits {
     package static let attemptSeconds = 15.0
     /// How long one streamed call may take: ten million rows at a tenth of the import's goal are 17 minutes.
     static let streamSeconds = 3600.0
+    /// A node closes a connection that takes nothing of an answer for this long.
+    static let unreadAnswer: Duration = .seconds(30)
     /// How long a node that was silent is passed over, if others answer: longer than the election that its absence causes.
     static let silentNodeSeconds: Double = 30
     /// How often the system probes an idle connection. Some routers forget one after half a minute.

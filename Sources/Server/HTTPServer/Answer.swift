@@ -87,6 +87,11 @@ extension Answer {
     var hasLength: Bool { headers.contains { $0.name == Self.lengthField } }
     var closesConnection: Bool { headers.contains { $0.name == "Connection" } }
 
+    /// Whether a stream would have no length, no chunks and no end mark.
+    package func endsOnlyByClosing(for request: RequestHead) -> Bool {
+        request.isVersion10 && request.method != .HEAD && !hasLength && !headers.contains { $0.name == EndMark.field }
+    }
+
     /// The status line, the fields, and the body unless it is streamed (RFC 9112).
     func wireBytes(to request: RequestHead?, node: String, date: Timestamp, isLast: Bool) -> ByteBuffer {
         let (content, isVersion10) = (request?.method == .HEAD ? [] : bytes, request?.isVersion10 == true)

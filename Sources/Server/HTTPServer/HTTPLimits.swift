@@ -9,7 +9,7 @@ package struct HTTPLimits: Sendable {
     /// Idle timeout between requests. It exceeds the 60 s of common client pools, so that the client closes first and
     /// no request is sent on a closing connection.
     package var keepAlive: TimeAmount = .seconds(75)
-    /// How long a peer may leave an answer unread before its connection is closed.
+    /// How long a peer may take no byte of an answer before its connection is closed.
     package var unread: TimeAmount = .seconds(30)
     /// How long input is read and discarded after the last response, so that a TCP reset does not destroy the response.
     package var linger: TimeAmount = .seconds(2)

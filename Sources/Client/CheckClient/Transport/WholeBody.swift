@@ -20,8 +20,22 @@ struct WholeBody: AsyncSequence, Sendable {
         let client: ClusterClient
         /// The last bytes, which may be the mark.
         var held: [UInt8] = []
+        var reader: SlowReader = SlowReader()
+        var handedOverAt: ContinuousClock.Instant?
 
         mutating func next() async throws -> [UInt8]? {
+            if let handedOverAt { reader.notePause(.now - handedOverAt) }
+            defer { handedOverAt = .now }
+            do {
+                return try await nextBytes()
+            } catch {
+                let isBroken: Bool = !(error is CancellationError) && (error as? ClientError) != .silentStream
+                if isBroken, reader.mayHaveEndedStream { throw reader }
+                throw error
+            }
+        }
+
+        private mutating func nextBytes() async throws -> [UInt8]? {
             while let piece = try await nextPiece() {
                 var bytes: [UInt8] = held + piece.readableBytesView
                 held = bytes.suffix(mark.count)
@@ -40,6 +54,31 @@ struct WholeBody: AsyncSequence, Sendable {
                 throw NetworkFault(error) == .silence ? ClientError.silentStream : error
             }
         }
+    }
+}
+
+/// The pauses of a stream's reader. It is the error of a stream that has broken off, if they can be the cause.
+package struct SlowReader: Error, CustomStringConvertible {
+    private var longestPause: Duration = .zero
+    private var allPauses: Duration = .zero
+
+    package init() {}
+
+    package mutating func notePause(_ pause: Duration) {
+        longestPause = max(longestPause, pause)
+        allPauses += pause
+    }
+
+    /// Buffers hide a reader's small steps from the node, so short pauses can add up.
+    package var mayHaveEndedStream: Bool { allPauses >= Limits.unreadAnswer }
+
+    package var description: String {
+        let cause: String =
+            longestPause >= Limits.unreadAnswer
+            ? "nothing read it for \(longestPause.components.seconds) s, and a node waits only "
+                + "\(Limits.unreadAnswer.components.seconds) s"
+            : "it was read too slowly, or the node stopped"
+        return "because \(cause); save it in a file first"
     }
 }
 

@@ -1,3 +1,4 @@
+import Foundation
 import NIOCore
 import NIOHTTP1
 import Values
@@ -83,7 +84,7 @@ final class HTTPConnection: ChannelDuplexHandler {
         self.context = context
         gate.bytesArrive = { [weak self] in self?.bytesArrive() }
         timer = ConnectionTimer(on: context.eventLoop) { [weak self] in self?.deadlinePassed() }
-        unreadTimer = ConnectionTimer(on: context.eventLoop) { context.close(promise: nil) }
+        unreadTimer = ConnectionTimer(on: context.eventLoop) { [weak self] in self?.closeUnlessPeerReads() }
         timer?.set(in: settings.limits.head)
     }
 
@@ -304,6 +305,21 @@ final class HTTPConnection: ChannelDuplexHandler {
         case .answering, .flushing: current?.hasSuccessor = true
         case .head, .body, .ended: break
         }
+    }
+
+    /// Linux lets a write complete only when a third of the socket's buffer is free, which may be megabytes. So a slow
+    /// peer is told from one that has stopped by the time at which the socket last sent data.
+    private func closeUnlessPeerReads() {
+        #if os(Linux)
+            if let socket = context?.channel as? any SocketOptionProvider {
+                return socket.getTCPInfo().assumeIsolated().whenComplete { [self] result in
+                    guard case .success(let state) = result else { return close() }
+                    let left: TimeAmount = settings.limits.unread - .milliseconds(Int64(state.tcpi_last_data_sent))
+                    if left > .zero { unreadTimer?.set(in: left) } else { close() }
+                }
+            }
+        #endif
+        close()
     }
 
     private func deadlinePassed() {

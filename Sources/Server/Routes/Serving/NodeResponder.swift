@@ -62,6 +62,9 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
                 try await deliver(call, body, of: route, to: owner, exchange)
             }
             if route.timeout == .longPoll { crowd.note(answer, to: call.caller) }
+            if case .stream = answer.body {
+                answer = try await answer.provablyWhole(for: request.head, scratchFolder: environment.scratchFolder)
+            }
         } catch {
             answer = try self.answer(to: error, exchange)
             if request.head.wantsPage, !request.head.target.hasPrefix("/v1/") {
@@ -72,7 +75,6 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
         note(answer, exchange, after: ContinuousClock.now - begun)
         addCommonFields(to: &answer, exchange)
         if let origin { answer = answer.allowing(origin) }
-        if let mark = request.head.endMark { answer = answer.ending(with: mark) }
         try await request.connection.write(answer, to: request.head.method)
     }
 

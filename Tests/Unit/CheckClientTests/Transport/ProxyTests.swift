@@ -28,6 +28,17 @@ struct ProxyTests {
         await #expect(throws: ClientError.self) { try await export { "a\n" + $0.dropLast() } }
     }
 
+    @Test("a reader is blamed for a broken export only as far as its pauses allow")
+    func slowReader() {
+        var reader: SlowReader = SlowReader()
+        reader.notePause(.seconds(20))
+        #expect(!reader.mayHaveEndedStream)
+        reader.notePause(.seconds(20))
+        #expect(reader.mayHaveEndedStream && reader.description.contains("or the node stopped"))
+        reader.notePause(.seconds(45))
+        #expect(reader.description.hasPrefix("because nothing read it for 45 s"))
+    }
+
     @Test("its 413 is explained")
     func tooLarge() async throws {
         try await StubNode.with([.json(413, "<html>413 Request Entity Too Large</html>")]) { node in

@@ -166,7 +166,7 @@ struct BackPressureTests {
         }
     }
 
-    @Test("a streamed answer ends with its last chunk, or for HTTP/1.0 with the connection")
+    @Test("a streamed answer ends with its last chunk, or for HTTP/1.0 states its length")
     func streams() async throws {
         try await TestServer.run { server in
             try await RawConnection.open(port: server.port) { connection in
@@ -177,6 +177,41 @@ struct BackPressureTests {
                 #expect(chunked.header("Transfer-Encoding") == "chunked" && !chunked.closes)
                 #expect(plain.header("Transfer-Encoding") == nil && plain.closes)
                 #expect(!plain.body.isEmpty && plain.body == chunked.body)
+                #expect(plain.header("Content-Length") == String(plain.body.count))
+            }
+        }
+    }
+
+    @Test("for HTTP/1.0, a stream that fails is an error and not a short file")
+    func failingStream() async throws {
+        let failing: Answer = .stream("text/plain") { write in
+            try await write(Array("a row\n".utf8))
+            throw HTTPProblem.unavailable("A shard is lost.")
+        }
+        try await TestServer.run(answers: ["/healthz": failing]) { server in
+            try await RawConnection.open(port: server.port) { connection in
+                try await connection.send("GET /healthz HTTP/1.0\r\n\r\n")
+                #expect(try await connection.answer()?.status == 503)
+            }
+        }
+    }
+
+    @Test("a peer that reads slowly gets all of a piece that takes longer than the limit")
+    func slowPeer() async throws {
+        var limits = HTTPLimits()
+        limits.unread = .seconds(2)
+        let size: Int = 64 << 20
+        let large: Answer = .stream("text/plain") { try await $0([UInt8](repeating: 0, count: size)) }
+        try await TestServer.run(limits: limits, answers: ["/healthz": large]) { server in
+            try await RawConnection.open(port: server.port) { connection in
+                try await connection.send(TestServer.request("GET", "/healthz"))
+                for _ in 1...6 {
+                    try await Task.sleep(for: .milliseconds(500))
+                    _ = await connection.discard(4 << 20)
+                }
+                // The sockets cannot have buffered so much.
+                let isOpen: Bool = await connection.discard(size / 2)
+                #expect(isOpen)
             }
         }
     }
