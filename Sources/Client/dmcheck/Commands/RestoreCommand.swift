@@ -12,6 +12,8 @@ struct RestoreCommand: AsyncParsableCommand {
             backup. The authority, the certificates and the operator token are new. Start the node with dmcheck \
             start --data DIR, then add nodes as usual. If that first start has --operator-token-file, its token \
             replaces the new one.
+
+            Everything later than the backup is lost, also refusals ("do not contact"), contacts and deletions.
             """)
 
     @Argument(
@@ -74,8 +76,9 @@ struct RestoreCommand: AsyncParsableCommand {
         defer {
             warn(about: report.droppedDatasets)
             Terminal.printError(
-                "dmcheck: warning: users and datasets that were deleted after \(report.takenAt) are back, and later blocks "
-                    + "are gone; repeat those deletions")
+                "dmcheck: warning: refusals (\"do not contact\"), contacts, notes and blocks from after \(report.takenAt) "
+                    + "are lost, and users and datasets that were deleted since are back; repeat those refusals and "
+                    + "deletions before you write to anybody")
         }
         guard !json else { return Terminal.output(try report.line) }
         Terminal.output(

@@ -9,8 +9,8 @@ struct ShardRecoverCommand: AsyncParsableCommand {
         commandName: "recover", abstract: "Recover from this node's replicas after the permanent loss of a majority.",
         discussion: """
             Stop the node first. Its replicas become the only voters of each Raft group that has lost its majority. \
-            Acknowledged writes that this node lacks are lost. Without --gone, all other members count as lost. \
-            Never start a lost member with its old folder again.
+            Acknowledged writes that this node lacks are lost, also refusals ("do not contact") and deletions. Without \
+            --gone, all other members count as lost. Never start a lost member with its old folder again.
 
             Use --shard if the other nodes are running, but their replicas of a shard are damaged. Those nodes stay \
             members. Their replicas of that shard are overwritten with this node's, even if they are newer.
@@ -19,8 +19,10 @@ struct ShardRecoverCommand: AsyncParsableCommand {
             copies of nodes that are stopped, unreachable or of an older release.
             """)
 
-    private static let lostDatasets: String =
-        "if a dataset has lost rows, it is removed and must be added again: see \"After a recovery\" in Runbooks.md"
+    private static let losses: String = """
+        recent refusals ("do not contact"), contacts, notes and deletions may be lost: repeat them before you write to anybody
+        if a dataset has lost rows, it is removed and must be added again: see "After a recovery" in Runbooks.md
+        """
 
     @Flag(help: "Confirm that writes missing on this node are lost.")
     var acceptDataLoss = false
@@ -42,8 +44,8 @@ struct ShardRecoverCommand: AsyncParsableCommand {
     func validate() throws {
         guard acceptDataLoss else {
             throw ValidationError(
-                "Recovery loses the writes that this node lacks. Confirm that with --accept-data-loss."
-            )
+                "Recovery loses the writes that this node lacks, which may include refusals (\"do not contact\") and "
+                    + "deletions. Confirm that with --accept-data-loss.")
         }
     }
 
@@ -54,6 +56,7 @@ struct ShardRecoverCommand: AsyncParsableCommand {
         let report = try Recovery.run(
             data, gone: gone.isEmpty ? nil : gone, shards: shard, healthy: healthy, at: Wording.time(Date()))
         if replies.isEmpty { Terminal.printError("dmcheck: asked nobody, because the folder lists no other node") }
+        if json, report.recovered > 0 { Terminal.printError(Self.losses) }
         Terminal.output(json ? try report.line : text(report))
     }
 
@@ -72,7 +75,7 @@ struct ShardRecoverCommand: AsyncParsableCommand {
         }
         return table.lines(rows).joined(separator: "\n") + "\n" + """
             \(report.node) recovered \(report.recovered) of \(report.groups.count) groups; noted in recoveries.log
-            \(report.recovered > 0 ? Self.lostDatasets : "nothing was lost")
+            \(report.recovered > 0 ? Self.losses : "nothing was lost")
             next: \(nextSteps(after: report))
             """
     }
