@@ -104,7 +104,7 @@ isolated() (
     state=$(mktemp -d)
     trap 'rm -rf "$state"' EXIT
     # Without DMCHECK_DATA, a command would find the node in ./dmcheck-data.
-    export XDG_STATE_HOME=$state DMCHECK_DATA=$state DMCHECK_{BLUESKY,BLUESKY_LINK,X}_URL=http://127.0.0.1:9
+    export XDG_STATE_HOME=$state XDG_DATA_HOME=$state/share DMCHECK_DATA=$state DMCHECK_{BLUESKY,BLUESKY_LINK,X}_URL=http://127.0.0.1:9
     "$@"
 )
 

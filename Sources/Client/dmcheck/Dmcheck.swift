@@ -1,6 +1,5 @@
 import ArgumentParser
 import CheckClient
-import CommandIO
 import Cryptography
 import Node
 
@@ -50,17 +49,28 @@ struct Dmcheck: AsyncParsableCommand {
                 ]),
         ])
 
+    /// Parses a command line, with the rules that hold for all commands.
+    static func command(of arguments: [String]) async throws -> any ParsableCommand {
+        try CommandSuggestion.refuseUnknownCommand(in: arguments)
+        let command: any ParsableCommand
+        do {
+            command = try await asyncParseAsRoot(arguments)
+        } catch {
+            if exitCode(for: error) == .validationFailure {
+                try LengthOfTime.explainMissingUnit(in: message(for: error))
+            }
+            throw error
+        }
+        try RepeatedOptions.refuse(in: arguments, of: type(of: command))
+        return command
+    }
+
     /// Parses and runs the command, and exits with the documented code.
     static func main() async {
         Libcrypto.skipCleanupAtExit()
         SharedThreads.limit()
         do {
-            let arguments = Array(CommandLine.arguments.dropFirst())
-            try CommandSuggestion.refuseUnknownCommand(in: arguments)
-            var command = try await asyncParseAsRoot()
-            if (command as? CheckCommand)?.writesJSONToStandardError != true {
-                for warning in ArgumentWarnings(arguments).all { Terminal.printError("dmcheck: warning: \(warning)") }
-            }
+            var command: any ParsableCommand = try await Self.command(of: Array(CommandLine.arguments.dropFirst()))
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {

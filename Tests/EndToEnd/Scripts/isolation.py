@@ -26,5 +26,6 @@ def isolate():
     scratch = tempfile.mkdtemp(prefix="dmcheck-state-")
     atexit.register(shutil.rmtree, scratch)
     os.environ["XDG_STATE_HOME"] = scratch
+    os.environ["XDG_DATA_HOME"] = os.path.join(scratch, "share")
     # Otherwise a command would find the node in ./dmcheck-data.
     os.chdir(scratch)

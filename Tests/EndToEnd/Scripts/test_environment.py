@@ -11,7 +11,7 @@ from pathlib import Path
 from machine import ROOT
 
 SOURCE = ROOT / "Tests/Tools/TestEnvironment/test-environment.c"
-USERS = ["DMCHECK_URL", "DMCHECK_CA", "DMCHECK_TOKEN_FILE", "DMCHECK_DATA", "DMCHECK_X_URL", "XDG_STATE_HOME", "https_proxy", "ALL_PROXY"]
+USERS = ["DMCHECK_URL", "DMCHECK_CA", "DMCHECK_TOKEN_FILE", "DMCHECK_DATA", "DMCHECK_X_URL", "XDG_STATE_HOME", "XDG_DATA_HOME", "https_proxy", "ALL_PROXY"]
 
 
 class Isolation(unittest.TestCase):

@@ -93,13 +93,6 @@ class Truth(unittest.TestCase):
         (self.folder / "seeds.csv").write_text(f"handle\n{seeds[0]}\n{seeds[1]}\n")
         self.assertIn("starting again: the file or the options have changed", interrupted_crawl())
 
-    def test_an_ignored_sender_is_named(self):
-        self.assertIn("write --from me.example,you.example", self.run_check("--from", "you.example").stderr)
-
-    def test_a_json_summary_stays_alone(self):
-        summary = json.loads(self.run_check("--json", "--only", "dm", "--only", "non_dm").stderr)
-        self.assertIn("--only dm,non_dm", summary["closingWarnings"][0])
-
     def test_a_hidden_sender_is_told_of_the_setting(self):
         hidden = next(account for account in self.truth() if account["why"] == "optedOut")
         self.assertIn("Logged-out visibility", self.run_check("--from", hidden["accountID"]).stderr)

@@ -180,6 +180,7 @@ class Job(ExitStack):
         address = f"http://127.0.0.1:{self.sky.server_port}/{name}"
         environment = {key: value for key, value in os.environ.items() if not key.startswith("DMCHECK_")}
         environment.update(DMCHECK_BLUESKY_URL=address, DMCHECK_X_URL=address, XDG_STATE_HOME=str(self.folder))
+        environment.update(XDG_DATA_HOME=str(self.folder / "share"))
         streams = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, **streams}
         process = subprocess.Popen([PROGRAM, *arguments], cwd=folder or self.folder, env=environment, text=True, **streams)
         self.callback(process.wait)

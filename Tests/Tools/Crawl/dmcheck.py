@@ -140,6 +140,7 @@ class Dmcheck:
         environment = {key: value for key, value in os.environ.items() if not key.startswith("DMCHECK_")}
         environment |= dict.fromkeys(["DMCHECK_BLUESKY_URL", "DMCHECK_BLUESKY_LINK_URL", "DMCHECK_X_URL"], "http://127.0.0.1:9")
         environment |= {"DMCHECK_BIN": str(self.program), "XDG_STATE_HOME": str(self.folder.parent)}
+        environment |= {"XDG_DATA_HOME": str(self.folder.parent / "share")}
         command = [self.program, "local", action, "--dir", self.folder, *options]
         result = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
         if result.returncode:

@@ -53,7 +53,7 @@ class Cluster(ExitStack):
         self.callback(stand_in.shutdown)
         self.environment = {key: value for key, value in os.environ.items() if not key.startswith("DMCHECK_")}
         self.environment |= dict.fromkeys(["DMCHECK_BLUESKY_URL", "DMCHECK_BLUESKY_LINK_URL", "DMCHECK_X_URL"], f"http://127.0.0.1:{stand_in.server_port}")
-        self.environment |= {"XDG_STATE_HOME": str(self.folder), "no_proxy": "*"}
+        self.environment |= {"XDG_STATE_HOME": str(self.folder), "XDG_DATA_HOME": str(self.folder / "share"), "no_proxy": "*"}
 
         if self.launch("secret", "cluster-secret", "create", "--out", "cluster.secret", "--operator-token-out", "operator.token").wait():
             raise Failure(f"cluster-secret create has failed: {(self.folder / 'secret.log').read_text()}")

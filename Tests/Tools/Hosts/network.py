@@ -14,6 +14,7 @@ for variable in [name for name in os.environ if name.startswith(("DMCHECK_", "AW
     del os.environ[variable]
 STAND_IN = "http://127.0.0.1:25900"
 os.environ.update(DMCHECK_BIN=PROGRAM, DMCHECK_BLUESKY_URL=STAND_IN, DMCHECK_X_URL=STAND_IN, XDG_STATE_HOME=os.getcwd())
+os.environ.update(XDG_DATA_HOME=os.path.abspath("share"))
 # The manual's commands call the program by its name.
 os.mkdir("bin")
 os.symlink(PROGRAM, "bin/dmcheck")

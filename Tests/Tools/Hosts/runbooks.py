@@ -79,10 +79,11 @@ class Cluster:
         self.settle()
         self.work()
 
-    def start(self, hosts: str, *options: str, wrapper: list[str] | None = None) -> None:
+    def start(self, hosts: str, *options: str, wrapper: list[str] | None = None, peer_port: int = 7481) -> None:
         for host in hosts:
             Path(f"{host}.log").write_text("")
             line = self.start_line.replace("/var/lib/dmcheck", folder(host)).replace("--advertise check-a", f"--advertise check-{host}")
+            line = line.replace("--peer 0.0.0.0:7481", f"--peer 0.0.0.0:{peer_port}")
             self.processes[host] = start(host, *on(host), *(wrapper or []), *line.split(), "--name", host, "--shards", "2", *options)
 
     def add(self, host: str) -> None:
@@ -244,7 +245,7 @@ def nodes_do_not_find_each_other(cluster: Cluster, book: Runbook) -> None:
     # All peer addresses change, twice. The hosts in --join get the port of --peer.
     for port in (7581, 7481):
         cluster.stop("abc")
-        cluster.start("abc", "--peer", f"0.0.0.0:{port}")
+        cluster.start("abc", peer_port=port)
         expect("the nodes find their new addresses", lambda: members() and book.run("node list").count(f":{port} ") == 3, 90)
 
 

@@ -77,6 +77,10 @@ __attribute__((constructor)) static void isolate_tests(void) {
     scratch_owner = getpid();
     atexit(remove_scratch);
     setenv("XDG_STATE_HOME", scratch, true);
+    char *data_home;
+    require(asprintf(&data_home, "%s/share", scratch) > 0);
+    setenv("XDG_DATA_HOME", data_home, true);
+    free(data_home);
     // Otherwise a command would find the node in ./dmcheck-data.
     setenv("DMCHECK_DATA", scratch, true);
 

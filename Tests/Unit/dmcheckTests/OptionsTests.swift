@@ -9,13 +9,13 @@ import dmcheck
 @Suite("Parsing options")
 struct OptionsTests {
     @Test(
-        "a duration is seconds, or a number with a unit",
-        arguments: [("90", 90), ("90s", 90), ("5m", 300), ("1h", 3600), ("7d", 604_800)])
+        "a duration is 0, or a number with a unit",
+        arguments: [("0", 0), ("90s", 90), ("5m", 300), ("1h", 3600), ("7d", 604_800)])
     func lengthOfTime(text: String, seconds: Int) {
         #expect(LengthOfTime(argument: text)?.seconds == seconds)
     }
 
-    @Test("any other duration is refused", arguments: ["", "h", "-1s", "1w", "1.5h", "999999999999999999d"])
+    @Test("any other duration is refused", arguments: ["", "90", "h", "-1s", "1w", "1.5h", "999999999999999999d"])
     func noLengthOfTime(text: String) {
         #expect(LengthOfTime(argument: text) == nil)
     }

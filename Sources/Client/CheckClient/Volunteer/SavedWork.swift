@@ -70,10 +70,16 @@ package final class SavedWorkFile: Sendable {
     private let descriptor: Int32
     private let identity: String
 
-    /// - Parameter profile: The path of the profile.
-    /// - Throws: ``ClientError/badInput(_:)`` when no such file can be written.
-    package init(beside profile: String) throws(ClientError) {
+    /// - Parameters:
+    ///   - profile: The path of the profile.
+    ///   - needsWholeCount: Whether to refuse a file that is damaged or in use, whose look-ups cannot be counted.
+    /// - Throws: ``ClientError/badInput(_:)`` then, and when no such file can be written.
+    package init(beside profile: String, needsWholeCount: Bool = false) throws(ClientError) {
         var descriptors: [Int32] = []
+        func refusal(_ message: String) -> ClientError {
+            for descriptor in descriptors { close(descriptor) }
+            return .badInput(message)
+        }
         var identity = ""
         var found = SavedWork()
         var warning: String?
@@ -85,17 +91,22 @@ package final class SavedWorkFile: Sendable {
             guard descriptor >= 0 else { continue }
             guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
                 close(descriptor)
-                continue
+                guard needsWholeCount else { continue }
+                throw refusal(
+                    "another process works with \(profile), and both could spend the whole --limit-per-day; stop it, "
+                        + "or give this one its own --profile")
             }
             let file = Self.identity(of: path)
             if descriptors.isEmpty { identity = file }
             descriptors.append(descriptor)
             if let work = Self.work(in: descriptor, identity: file) {
                 found.merge(work)
+            } else if needsWholeCount {
+                throw refusal(
+                    "\(path) is damaged, so the look-ups of the last 24 hours are unknown; to allow the whole "
+                        + "--limit-per-day again, delete that file")
             } else {
-                warning =
-                    "\(path) is damaged, so its unreported results and its count of look-ups were discarded; "
-                    + "if you use --limit-per-day, lower it for today"
+                warning = "\(path) is damaged, so its unreported results and its count of look-ups were discarded"
             }
         }
         guard let own = descriptors.first else {

@@ -12,7 +12,7 @@ struct ReadyCommand: AsyncParsableCommand {
 
     func run() async throws {
         let environment: [String: String] = ProcessInfo.processInfo.environment
-        local.warnIfOverridden(urls: node.url)
+        try local.requireOneCluster(urls: node.url)
         let location: ClusterLocation = ClusterLocation(
             urls: node.url, authority: node.ca, tokenFile: nil, environment: environment, folder: local.folder,
             read: { FileManager.default.contents(atPath: $0) })

@@ -88,7 +88,7 @@ struct RevertsCommand: AsyncParsableCommand {
 
 /// The options for waiting until a revert is done.
 struct RevertProgress: ParsableArguments {
-    @Flag(inversion: .prefixedNo, help: "Wait until the job is done.")
+    @Flag(inversion: .prefixedNo, exclusivity: .exclusive, help: "Wait until the job is done.")
     var wait = true
 
     @Option(help: ArgumentHelp("The longest time to wait.", valueName: "duration"))

@@ -97,6 +97,7 @@ struct ServiceCommand: AsyncParsableCommand {
         }
 
         private func change() throws -> ServiceChange {
+            try Assignment.requireDistinct(settings)
             var change = ServiceChange(schema: schema, platform: platform)
             for setting in settings {
                 let name = setting.path.joined(separator: ".")

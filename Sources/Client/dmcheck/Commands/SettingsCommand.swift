@@ -25,6 +25,8 @@ struct SettingsCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
+        func validate() throws { try Assignment.requireDistinct(settings) }
+
         func run() async throws {
             let call = Call<Settings>.changeSettings(Assignment.object(settings))
             try await cluster.show(call.verbatim) { $0.json.facts }

@@ -14,7 +14,8 @@ struct WorkCommand: AsyncParsableCommand {
             dmcheck work --url https://HOST:7480 --ca ca.pem --profile me.json
             dmcheck work LINK --checker 'exec:python3 check.py'
 
-            Without a link or an address it works for the node on this machine (--data, DMCHECK_DATA, ./dmcheck-data).
+            Without a link or an address it works for the node on this machine (--data, DMCHECK_DATA, ./dmcheck-data, \
+            or the folder of start --open).
             With an operator's access to the node, the volunteer needs no invite and is vouched for, unless its \
             checker is the demo.
 
@@ -25,7 +26,7 @@ struct WorkCommand: AsyncParsableCommand {
             Checkers:
               bluesky       asks Bluesky. Free, and needs no account.
               x             asks X with your token ("dmcheck login x"). X charges
-                            you 0.01 USD a user: see --limit, --limit-per-day.
+                            you 0.01 USD a user: give --limit or --limit-per-day.
               builtin:demo  makes its verdicts up, to try things out.
               exec:COMMAND  runs COMMAND with /bin/sh for the users of a lease.
                             It gets only a few until it has succeeded. The users
@@ -137,16 +138,14 @@ struct WorkCommand: AsyncParsableCommand {
         }
     }
 
-    /// Without a limit, a paying volunteer is asked on a terminal. Elsewhere it is only warned, so that scripts keep working.
+    /// Without a limit, a paying volunteer is asked on a terminal. Elsewhere it is refused.
     private func confirmCost() throws {
         guard let terms = checker?.platform, terms.centsPerUser > 0, limit == nil, limitPerDay == nil else { return }
         let price = String(format: "%.2f USD", Double(terms.centsPerUser) / 100)
         let risk: String =
             "\(terms.platform.definition.title) charges you \(price) for each account that is read, also in a list, and "
             + "nothing limits how many; set a limit with --limit N or --limit-per-day N"
-        guard isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else {
-            return Terminal.printError("dmcheck: warning: \(risk)")
-        }
+        guard isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else { throw ValidationError(risk) }
         guard Terminal.agrees(to: "\(risk). Go on without a limit?") else {
             throw CommandFailure("nothing was checked; give --limit N")
         }
@@ -227,11 +226,13 @@ struct WorkCommand: AsyncParsableCommand {
 
     /// If the profile's folder is not writable, the volunteer runs without saved state, unless it has a daily limit.
     private func savedWork(beside path: String) throws -> SavedWorkFile? {
+        let guardsMoney: Bool = limitPerDay != nil && checker?.platform?.centsPerUser ?? 0 > 0
         do {
-            let file = try SavedWorkFile(beside: path)
+            let file = try SavedWorkFile(beside: path, needsWholeCount: guardsMoney)
             if let warning = file.warning { Terminal.printError("dmcheck: warning: \(warning)") }
             return file
         } catch {
+            if guardsMoney { throw error }
             guard limitPerDay == nil else {
                 throw CommandFailure("cannot write \(path).state, which --limit-per-day needs; give another --profile")
             }

@@ -24,6 +24,12 @@ package struct Assignment: ExpressibleByArgument, Hashable, Sendable {
         }
     }
 
+    static func requireDistinct(_ assignments: [Assignment]) throws {
+        var given: Set<[String]> = []
+        guard let repeated = assignments.first(where: { !given.insert($0.path).inserted }) else { return }
+        throw ValidationError("\(repeated.path.joined(separator: ".")) is given twice. Leave one of them out.")
+    }
+
     /// All assignments as one object.
     package static func object(_ assignments: [Assignment]) -> JSONValue {
         assignments.reduce(.object([:])) { $0.setting($1.path[...], $1.value) }
@@ -39,7 +45,12 @@ extension JSONValue {
     }
 }
 
-/// A length of time on the command line: seconds, or a number with `s`, `m`, `h` or `d`.
+extension [String] {
+    /// The values of a repeated option that takes a list with commas, as one such list; `nil` if it is not given.
+    var commaList: String? { isEmpty ? nil : joined(separator: ",") }
+}
+
+/// A length of time on the command line: a number with `s`, `m`, `h` or `d`. Only 0 needs no unit.
 package struct LengthOfTime: ExpressibleByArgument, Hashable, Sendable {
     package let seconds: Int
 
@@ -50,10 +61,13 @@ package struct LengthOfTime: ExpressibleByArgument, Hashable, Sendable {
         case "m": unit = 60
         case "h": unit = 3600
         case "d": unit = 86400
-        default: unit = 0
+        default:
+            guard argument == "0" else { return nil }
+            seconds = 0
+            return
         }
-        guard let count = Int(unit == 0 ? argument : String(argument.dropLast())), count >= 0,
-            case let (seconds, overflow) = count.multipliedReportingOverflow(by: max(1, unit)), !overflow
+        guard let count = Int(argument.dropLast()), count >= 0,
+            case let (seconds, overflow) = count.multipliedReportingOverflow(by: unit), !overflow
         else { return nil }
         self.seconds = seconds
     }
@@ -64,6 +78,17 @@ extension LengthOfTime {
     package static let day = LengthOfTime(seconds: 86400)
 
     private init(seconds: Int) { self.seconds = seconds }
+
+    /// Replaces the parser's refusal of a number without a unit, which names no cause.
+    static func explainMissingUnit(in refusal: String) throws {
+        guard let match = refusal.firstMatch(of: #/The value '(\d+)' is invalid for '(\S+) <(?:age|duration)>'/#) else {
+            return
+        }
+        let (number, option): (Substring, Substring) = (match.1, match.2)
+        throw ValidationError(
+            "\(option) \(number) has no unit. Write \(option) \(number)d for days, or \(number)h, \(number)m or \(number)s."
+        )
+    }
 
     /// How a default reads in the help.
     package var defaultValueDescription: String {

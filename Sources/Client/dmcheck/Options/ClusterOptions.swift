@@ -2,7 +2,6 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 import Foundation
-import Synchronization
 
 /// The options of every command that talks to a cluster as its operator.
 struct ClusterOptions: ParsableArguments {
@@ -15,7 +14,12 @@ struct ClusterOptions: ParsableArguments {
 
     var json: Bool { node.json }
     var data: String? { local.data }
-    var folder: String { local.folder }
+
+    /// The token of the user's own console is not meant for an address on another machine.
+    var folder: String {
+        let isRemote: Bool = (try? NodeAddress.list(node.urls ?? []))?.allSatisfy(\.isLoopback) == false
+        return isRemote ? local.named ?? DefaultFolder.local : local.folder
+    }
 
     /// A command line to suggest to the user, with the options that make it reach the same cluster as this command.
     func advice(_ command: String) -> String {
@@ -31,7 +35,7 @@ struct ClusterOptions: ParsableArguments {
     ) async throws -> Result {
         if let socket { return try await connected(toOwnersSocket: socket, body) }
         let environment = ProcessInfo.processInfo.environment
-        local.warnIfOverridden(urls: node.url)
+        try local.requireOneCluster(urls: node.url)
         let location = ClusterLocation(
             urls: node.url, authority: node.ca, tokenFile: tokenFile, environment: environment, folder: folder,
             read: { FileManager.default.contents(atPath: $0) })
@@ -49,7 +53,7 @@ struct ClusterOptions: ParsableArguments {
         let isOwn: Bool = tokenFile == "\(folder)/operator.token"
         let lostToken: String =
             "the token in \(tokenFile) is damaged, revoked or of another cluster; as the folder's owner, replace it with "
-            + "dmcheck operator create NAME --data \(folder.shellWord) --out \(tokenFile.shellWord)"
+            + "dmcheck operator create NAME --data \(folder.shellWord) --out \(tokenFile.shellWord) --force"
         let text = String(decoding: token, as: UTF8.self)
         if isOwn, (try? Credential(token: text)) == nil { throw CommandFailure(lostToken) }
         let client = try ClusterClient(
@@ -126,26 +130,21 @@ extension SilentNodes {
 
 /// The `--data` option of a command that looks for the node on this machine.
 struct DataOption: ParsableArguments {
-    static let defaultFolder: String = "./dmcheck-data"
-
     @Option(help: ArgumentHelp("The local data folder.", valueName: "dir"), completion: .directory)
     var data: String?
 
-    var folder: String { data ?? ProcessInfo.processInfo.environment["DMCHECK_DATA"] ?? Self.defaultFolder }
+    var named: String? { data ?? ProcessInfo.processInfo.environment["DMCHECK_DATA"] }
+    var folder: String { named ?? DefaultFolder(environment: ProcessInfo.processInfo.environment).found }
 
-    /// A command may connect several times, and warns once.
-    private static let hasWarned: Atomic<Bool> = Atomic(false)
-
-    /// Warns if `DMCHECK_URL` sends a command with `--data` to what may be another cluster.
+    /// Refuses `--data` while `DMCHECK_URL` names what may be another cluster.
     ///
     /// - Parameter urls: those of `--url`, which take precedence over both.
-    func warnIfOverridden(urls: [String]) {
-        guard let data, urls.isEmpty, let url = ProcessInfo.processInfo.environment["DMCHECK_URL"], !url.isEmpty,
-            !Self.hasWarned.exchange(true, ordering: .relaxed)
+    func requireOneCluster(urls: [String]) throws {
+        guard let data, urls.isEmpty, let url = ProcessInfo.processInfo.environment["DMCHECK_URL"], !url.isEmpty
         else { return }
-        Terminal.printError(
-            "dmcheck: warning: using \(url) from DMCHECK_URL, not the node of --data \(data.shellWord); to use that "
-                + "node, unset DMCHECK_URL, DMCHECK_CA and DMCHECK_TOKEN_FILE")
+        throw ValidationError(
+            "DMCHECK_URL names \(url), which may be another cluster than that of --data \(data.shellWord). Leave --data "
+                + "out, or unset DMCHECK_URL, DMCHECK_CA and DMCHECK_TOKEN_FILE.")
     }
 }
 

@@ -70,7 +70,7 @@ struct VolunteerOptions: ParsableArguments {
     /// Opens or makes the profile. The first start with a link also downloads the authority's certificate.
     func open(_ node: NodeOptions) async throws -> Access {
         if let link { return try await open(InviteLink(link), authority: node.ca) }
-        local.warnIfOverridden(urls: node.url)
+        try local.requireOneCluster(urls: node.url)
         let location = localNode(node)
         let path = try profile ?? Self.defaultProfile(Profile.key(of: NodeAddress.given(location.urls)))
         let (profile, invite) = (try openProfile(path), invite.map(InviteLink.invite(in:)))

@@ -95,8 +95,7 @@ package enum CommandLineParsing {
     /// The help or error that these arguments produce; `nil` if they are a valid command.
     package static func ending(of arguments: [String]) async -> CommandExit? {
         do {
-            try CommandSuggestion.refuseUnknownCommand(in: arguments)
-            var command = try await Dmcheck.asyncParseAsRoot(arguments)
+            var command: any ParsableCommand = try await Dmcheck.command(of: arguments)
             // The help command is synchronous and must run to produce its text.
             if !(command is any AsyncParsableCommand) { try command.run() }
             return nil

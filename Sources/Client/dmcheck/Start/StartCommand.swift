@@ -13,8 +13,8 @@ struct StartCommand: AsyncParsableCommand {
         commandName: "start", abstract: "Run a node. With --open, work in your browser.",
         discussion: """
             On your own, give --open: the node then checks Bluesky accounts itself, and opens its console in your \
-            browser. Your lists, contact dates and notes stay in ./dmcheck-data, so start it in the same folder next \
-            time.
+            browser. Your lists, contact dates and notes stay in ~/.local/share/dmcheck (under $XDG_DATA_HOME if that is \
+            set), where the other commands find them. If ./dmcheck-data exists, it is used instead.
 
             With an empty data folder the node founds a new cluster: it creates the certificate authority, its own \
             certificate, the keys and an operator token. With --join and a join token it joins an existing cluster \
@@ -30,7 +30,9 @@ struct StartCommand: AsyncParsableCommand {
             overrides the file.
             """)
 
-    @Option(help: ArgumentHelp("The data folder (default: ./dmcheck-data).", valueName: "dir"), completion: .directory)
+    @Option(
+        help: ArgumentHelp("The data folder (default: ./dmcheck-data, or that of --open).", valueName: "dir"),
+        completion: .directory)
     var data: String?
 
     @Option(help: "The node's name: letters, digits and . - _ (default: the host's name).")
@@ -124,7 +126,7 @@ struct StartCommand: AsyncParsableCommand {
     var insecureHTTP = false
 
     @Flag(
-        inversion: .prefixedNo,
+        inversion: .prefixedNo, exclusivity: .exclusive,
         help: "Take all work on Bluesky, or none. By default, the node only confirms the results of other volunteers.")
     var work: Bool?
 
@@ -190,7 +192,7 @@ struct StartCommand: AsyncParsableCommand {
     func run() async throws {
         let settings = try await StartSettings(
             flags: flags, environment: ProcessInfo.processInfo.environment, file: config,
-            hostName: ProcessInfo.processInfo.hostName)
+            hostName: ProcessInfo.processInfo.hostName, isConsole: open)
         let configuration = try settings.configuration()
         // Log to standard error. Standard output is reserved for command results.
         LoggingSystem.bootstrap { LogStream.handler(label: $0) }

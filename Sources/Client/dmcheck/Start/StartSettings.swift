@@ -55,9 +55,11 @@ package struct StartSettings: Hashable, Sendable {
     ///   - environment: `DMCHECK_DATA`, `DMCHECK_HTTP`, `DMCHECK_INSECURE_HTTP` and so on; `DMCHECK_JOIN` with commas.
     ///   - file: A JSON object with the same names: `data`, `http`, `insecureHTTP`, `join` (a list), ...
     ///   - hostName: The basis of the default node name.
+    ///   - isConsole: Whether the node is started with `--open`.
     /// - Throws: ``CommandFailure`` if the file or a value is invalid.
     package init(
-        flags: [String: StartFlag], environment: [String: String], file: String?, hostName: String
+        flags: [String: StartFlag], environment: [String: String], file: String?, hostName: String,
+        isConsole: Bool = false
     ) async throws {
         var values: [AbsoluteConfigKey: ConfigValue] = [:]
         for (name, flag) in flags { values[AbsoluteConfigKey([name])] = flag.value }
@@ -67,7 +69,6 @@ package struct StartSettings: Hashable, Sendable {
         ]
         if let file { providers.append(try await Self.provider(file)) }
         let reader = SettingsReader(reader: ConfigReader(providers: providers))
-        data = try await reader.text("data") ?? "./dmcheck-data"
         name = try await reader.text("name") ?? Self.name(ofHost: hostName)
         http = try await reader.text("http") ?? "127.0.0.1:7480"
         httpCertificate = try await reader.text("httpCertificate")
@@ -92,6 +93,11 @@ package struct StartSettings: Hashable, Sendable {
         protectPages = try await reader.flag("protectPages") ?? false
         work = try await reader.flag("work").map { $0 ? .allWork : .nothing } ?? .confirmations
         playground = try await reader.flag("playground") ?? false
+        // The user's own console must not become a playground, or a member of somebody's cluster.
+        let isPersonal: Bool = !playground && join.isEmpty
+        let folders: DefaultFolder = DefaultFolder(environment: environment)
+        let usual: String = isConsole ? folders.forConsole : folders.found
+        data = try await reader.text("data") ?? (isPersonal ? usual : DefaultFolder.local)
         guard Self.isLabel(name) else { throw CommandFailure("name is '\(name)'; give \(Self.labelRule)") }
         guard Self.isZone(zone) else { throw CommandFailure("zone is '\(zone)'; give \(Self.labelRule)") }
     }

@@ -6,10 +6,10 @@ import Values
 
 /// What a node tells the person who has started it on a terminal.
 package enum Welcome {
-    /// For somebody who may have started it in another folder than the last time.
+    /// For somebody whose earlier lists may be in another folder.
     static func newConsole(in folder: String) -> String {
         "This console is new and empty. It keeps its data in \(URL(filePath: folder).standardizedFileURL.path)\n"
-            + "To see your earlier lists, stop it and start it in the folder that you used then, or give --data."
+            + "If you have earlier lists in a folder dmcheck-data, stop it and name that folder with --data."
     }
 
     /// - Parameters:
@@ -20,7 +20,7 @@ package enum Welcome {
         environment: [String: String]
     ) -> String {
         let folder = configuration.dataFolder
-        let isDefault = folder == DataOption.defaultFolder && environment["DMCHECK_DATA"] == nil
+        let isDefault = folder == DefaultFolder(environment: environment).found && environment["DMCHECK_DATA"] == nil
         let data = isDefault ? "" : " --data \(folder.shellWord)"
         let page =
             configuration.publicURL?.origin

@@ -178,7 +178,9 @@ extension RealNodes {
             try await channel.close()
         }
 
-        @Test("a node that once ran alone says that --join leads to another cluster, and DMCHECK_URL says that it wins")
+        @Test(
+            "a node that once ran alone says that --join leads to another cluster, and --data is refused with DMCHECK_URL"
+        )
         func otherCluster() async throws {
             let (first, second) = (nodes[0], nodes[1])
             for node in [first, second] {
@@ -198,8 +200,8 @@ extension RealNodes {
             ]
             for command in ["node list", "ready"] {
                 let overridden = try await run("\(command) --data \(second.data)", environment: access)
-                #expect(overridden.status == 0)
-                #expect(overridden.errorOutput.contains("using \(first.base) from DMCHECK_URL, not the node of --data"))
+                #expect(overridden.status == 2)
+                #expect(overridden.errorOutput.contains("DMCHECK_URL names \(first.base), which may be another"))
                 #expect(try await run(command, environment: access).errorOutput == "")
             }
 

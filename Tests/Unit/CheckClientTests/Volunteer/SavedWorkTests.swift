@@ -139,6 +139,25 @@ struct SavedWorkTests {
         }
     }
 
+    @Test("a daily limit on paid look-ups refuses a file that is in use or damaged, also when it is tried again")
+    func wholeCount() throws {
+        try withProfile { profile in
+            var other: SavedWorkFile? = try SavedWorkFile(beside: profile, needsWholeCount: true)
+            #expect(throws: ClientError.self) { try SavedWorkFile(beside: profile, needsWholeCount: true) }
+            #expect(other?.save(work) == true)
+            other = nil
+            #expect(try SavedWorkFile(beside: profile, needsWholeCount: true).found == work)
+
+            try "{".write(toFile: profile + ".state", atomically: false, encoding: .utf8)
+            for _ in 1...2 {
+                let error = #expect(throws: ClientError.self) {
+                    try SavedWorkFile(beside: profile, needsWholeCount: true)
+                }
+                #expect(error?.description.contains("is damaged") == true)
+            }
+        }
+    }
+
     @Test("a damaged file is ignored")
     func damaged() throws {
         try withProfile { profile in

@@ -85,6 +85,13 @@ struct RawConnection {
         }
     }
 
+    /// Reads at least `count` bytes. Returns whether they came.
+    mutating func discard(_ count: Int) async -> Bool {
+        var left: Int = count
+        while left > 0, let more = try? await iterator.next() { left -= more.readableBytes }
+        return left <= 0
+    }
+
     /// Whether the server closes without sending anything more.
     mutating func isClosed() async throws -> Bool {
         guard received.readableBytes == 0 else { return false }

@@ -361,13 +361,8 @@ extension RealNodes {
                     #expect(
                         declined.output.contains("Go on without a limit?")
                             && declined.output.contains("nothing was checked"))
-                    try await desk.run("dataset add @size30 --name paid --json")
-                    let unattended = try desk.start("work --checker x --checker-token-file ~/new")
-                    do {
-                        defer { unattended.signal(SIGTERM) }
-                        try await eventually("it goes on") { desk.asked.contains { $0.contains("/users/me") } }
-                    }
-                    #expect(await unattended.ended().errorOutput.contains("warning: X charges you"))
+                    let unattended = try await desk.run("work --checker x --checker-token-file ~/new", status: 2).said
+                    #expect(unattended.contains("set a limit") && !desk.asked.contains { $0.contains("/users/me") })
                     try await desk.run(
                         "dataset add bsky.app/profile/short.example/follows --name pack --replace", status: 1)
                     #expect(try await Self.isTrue(desk.run("dataset export pack --json").rows, size: 250))
