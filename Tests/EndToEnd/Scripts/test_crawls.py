@@ -108,7 +108,7 @@ class Check(WithStandIn):
         self.set_world({"seed": ["ann"]})
         people, graph = self.folder / "people.csv", self.folder / "g.graphml"
         people.write_text("handle,depth,list\nseed.example,deep,press\n")
-        succeed("check", people, "--ask", "followings", "--depth", "1", "--graph", graph, **self.variables)
+        succeed("check", people, "--ask", "followings", "--depth", "1", "--graph", graph, "--columns", "depth,list", **self.variables)
         node = nodes_of(graph.read_text())["seed.example"]
         self.assertEqual((node["depth"], node["list"]), ("deep", "press"))
 

@@ -15,7 +15,8 @@ struct WritingTests {
     func roundTrip(format: TableFormat) async throws {
         let notes = [
             "=1+1", "'=1", "-", "-5", "'-5", "@a b", "@ann", "\tx", "\rx", " a ", "a,b;c\td", "\"", "x\r\nbob,y", "007",
-            "_x0041_", "<r>&</r>", "\u{0}\u{1}\u{FFFF}", "Köln 😀", "1134030472427835393", "\\",
+            "_x0041_", "<r>&</r>", "\u{0}\u{1}\u{FFFF}", "Köln 😀", "1134030472427835393", "\\", "a;=1", "a;'=1",
+            "a;\"@b", "'a;'b", "=a\n-b\t+c;", "\t=1",
         ]
         let own = notes.enumerated().map { [Cell("name_\($0)"), Cell($1)] }
         let headings = ["handle", "=note", "accountID", "currentName", "verdict", "checkedAt", "flags"]
@@ -31,6 +32,13 @@ struct WritingTests {
         let cells = ["=1", "+a", "-", "@a b", "-1.5", "@ann", "a\"b"].map { Cell($0) }
         let text = String(decoding: try await Self.file(.csv, ["=a"], [cells, []]), as: UTF8.self)
         #expect(text == "'=a\n'=1,'+a,'-,'@a b,-1.5,@ann,\"a\"\"b\"\n\n")
+    }
+
+    @Test("no formula begins where a spreadsheet splits a text on a semicolon or a line end")
+    func innerFormulas() async throws {
+        let cells: [Cell] = ["a;=1+1", "a;\"=1", "a\n@b;-1", "a; b;c"].map { Cell($0) }
+        let text = String(decoding: try await Self.file(.csv, ["a"], [cells]), as: UTF8.self)
+        #expect(text == "a\na;'=1+1,\"a;'\"\"=1\",\"a\n'@b;'-1\",a; b;c\n")
     }
 
     @Test("a workbook keeps numbers and dates, but never rounds an id")

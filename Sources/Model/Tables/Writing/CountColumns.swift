@@ -24,8 +24,7 @@ package struct CountColumns {
     /// - Parameter excluded: the columns of accounts and of their ids.
     package init(headings: [String], excluding excluded: [Int]) {
         for (column, heading) in headings.enumerated() where !excluded.contains(column) {
-            let spaced: String = heading.replacing(/([a-z])([A-Z])/) { "\($0.1) \($0.2)" }
-            let words: [Substring] = spaced.lowercased().split { !$0.isLetter }
+            let words: [Substring] = heading.headingWords
             let isCode: Bool =
                 words.contains(where: Self.codeWords.contains) || Self.lastCodeWords.contains(words.last ?? "")
             if !isCode { candidates[column] = (0, []) }
@@ -61,5 +60,13 @@ package struct CountColumns {
 
     private static func isCount(_ text: String) -> Bool {
         text.isDigits && text.utf8.count <= mostDigits && (text == "0" || !text.hasPrefix("0"))
+    }
+}
+
+extension String {
+    /// The words of a heading in lower case: `member` and `id` for `memberID`.
+    package var headingWords: [Substring] {
+        let spaced: String = replacing(/([a-z])([A-Z])/) { "\($0.1) \($0.2)" }
+        return spaced.lowercased().split { !$0.isLetter }
     }
 }

@@ -125,15 +125,13 @@ extension [UInt8] {
         for column in 0..<Swift.max(width, cells.count) {
             if column > 0 { append(separator) }
             guard column < cells.count else { continue }
-            var text = cells[column].text
-            let isGuarded = FormulaGuard.isNeeded(for: text)
+            var text: String = FormulaGuard.added(to: cells[column].text)
             text.withUTF8 { text in
                 let isQuoted = text.contains {
                     $0 == separator || $0 == .quote || $0 == .lineFeed || $0 == .carriageReturn
                 }
-                if isQuoted { append(.quote) }
-                if isGuarded { append(.apostrophe) }
                 guard isQuoted else { return append(contentsOf: text) }
+                append(.quote)
                 for byte in text {
                     if byte == .quote { append(.quote) }
                     append(byte)

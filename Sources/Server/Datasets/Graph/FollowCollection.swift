@@ -136,6 +136,11 @@ final class FollowCollection {
 
     // MARK: Reading
 
+    /// Passes on the values of each declared node.
+    func forEachDeclared(_ take: ([String]) -> Void) throws {
+        try sql.forEach("SELECT cells FROM declared") { take(try [String](encoded: $0[0] as [UInt8])) }
+    }
+
     /// The next nodes: the declared ones in their order, then the other ends of edges, which have no `values`.
     func nextNodes() throws -> [(name: String, account: String, values: [String]?)]? {
         let nodes: [(id: Int, name: String, account: String, values: [String]?)] = try sql.all(

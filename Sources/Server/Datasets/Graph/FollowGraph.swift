@@ -12,6 +12,10 @@ import struct API.ExportCounts
 /// A follow can stand in two lists, which may be in different shards and have other names for its accounts. So all lists are first collected in a temporary
 /// database, and memory stays bounded.
 package struct FollowGraph: Sendable {
+    private typealias OwnColumn = (column: Int, kind: GraphWriter.Kind)
+
+    /// A node's values begin with its verdict, its flags and `inDataset`. The details and the own cells follow.
+    private static let leadingValues: Int = 3
     /// The attributes of every node.
     private static let answerAttributes: [AnswerColumn] = [.accountID, .verdict, .flags]
     /// Pieces of lists that are read at a time: at most some ten thousand names.
@@ -23,6 +27,8 @@ package struct FollowGraph: Sendable {
     private let dataset: DatasetRecord?
     /// Whether the graph keeps only the dataset's own accounts.
     package var isWithin: Bool = false
+    /// The headings of own columns that the nodes have besides those that ``GraphColumns`` chooses.
+    package var columns: [String] = []
     /// Which rows count as if the dataset did not have them.
     package var omits: @Sendable (AccountAnswer) -> Bool = { _ in false }
 
@@ -42,6 +48,22 @@ package struct FollowGraph: Sendable {
         lists = FollowFilter(dataset: withAllLists ? nil : dataset.id, asOf: asOf)
     }
 
+    /// Refuses ``columns`` that the graph cannot have, so that no download begins.
+    package func requireColumns() throws(Refusal) {
+        do { _ = try ownColumns() } catch { throw .conflict(error.description) }
+    }
+
+    private func ownColumns() throws(TableError) -> GraphColumns {
+        try GraphColumns(of: dataset?.headings ?? [], accountColumn: dataset?.accountColumn ?? 0, naming: columns)
+    }
+
+    /// The bytes with which every graph in this format begins, and no file of another program.
+    package static func beginning(of format: GraphFormat) throws -> [UInt8] {
+        format == .html
+            ? Array(try NetworkFile.bytes(of: DatasetNetwork()).prefix(220))
+            : Array(GraphWriter(format, attributes: [.init("")]).header.prefix(120))
+    }
+
     /// What a written graph has.
     package struct Summary: Sendable {
         package var follows: Int
@@ -59,7 +81,6 @@ package struct FollowGraph: Sendable {
             return Summary(follows: network.follows, counts: counts)
         }
         let collection = try FollowCollection(in: access.environment.scratchFolder, isClosed: isWithin)
-        var kinds: [GraphWriter.Kind?] = (dataset?.headings ?? []).map { _ in nil }
         var bytes: [UInt8] = []
         func flush() async throws {
             if !bytes.isEmpty { try await write(bytes) }
@@ -69,24 +90,27 @@ package struct FollowGraph: Sendable {
             [answer.verdict?.name ?? "", answer.flags.text] + (format == .graphml ? further() : [])
         }
         let counts: ExportCounts = try await declareRows(in: collection) { row, answer in
-            for (column, cell) in zip(kinds.indices, row.ownCells) where !cell.text.isEmpty {
-                kinds[column] = max(kinds[column] ?? .integer, GraphWriter.Kind(of: cell.text))
-            }
-            return values(of: answer, ["true"] + (row.ownCells + AnswerTable.cells(details, of: row)).map(\.text))
+            values(of: answer, ["true"] + (AnswerTable.cells(details, of: row) + row.ownCells).map(\.text))
         }
+        let own: [OwnColumn] = format == .graphml ? try chooseColumns(in: collection) : []
         try await declareAskedAccounts(in: collection) { values(of: $0, outside) }
         let hasSteps = try await isOfCrawl && (format == .graphml || dataset != nil)
         if hasSteps { try await addListStates(to: collection) }
         try await addFollows(to: collection)
         if hasSteps, format == .graphml { try await collection.steps.findDepths() }
 
-        let writer = GraphWriter(format, attributes: attributes(ofKinds: kinds) + (hasSteps ? stepAttributes : []))
+        let writer = GraphWriter(format, attributes: attributes(with: own) + (hasSteps ? stepAttributes : []))
+        let firstOwn: Int = firstOwnValue
         bytes = writer.header
         while format == .graphml, let nodes = try collection.nextNodes() {
             for node in nodes {
                 let place = try hasSteps ? collection.steps.place(of: node.name) : nil
                 let steps = place.map { [$0.depth.map(String.init) ?? "", $0.list.name] } ?? []
-                let values = node.values ?? ["", ""] + outside
+                let all: [String] = node.values ?? ["", ""] + outside
+                var values: [String] = Array(all.prefix(firstOwn))
+                if !own.isEmpty {
+                    values.insert(contentsOf: own.map { all[firstOwn + $0.column] }, at: Self.leadingValues)
+                }
                 writer.node(node.name, values: [node.account] + values + [node.name] + steps, into: &bytes)
             }
             try await flush()
@@ -131,9 +155,10 @@ package struct FollowGraph: Sendable {
         guard let dataset else { throw Refusal.conflict("only a dataset has a picture; choose another format") }
         let folder: String = access.environment.scratchFolder
         let collection = try FollowCollection(in: folder, isClosed: isWithin)
-        let counts: ExportCounts = try await declareRows(in: collection, values: NetworkSummary.values)
+        let summary = try NetworkSummary(of: dataset, with: ownColumns(), in: folder)
+        let counts: ExportCounts = try await declareRows(in: collection, values: summary.values)
         try await addFollows(to: collection)
-        return (try await NetworkSummary(of: dataset, in: folder).summarise(collection), counts)
+        return (try await summary.summarise(collection), counts)
     }
 
     private func declareRows(in collection: FollowCollection, values: (AnswerRow, AccountAnswer) -> [String])
@@ -195,15 +220,31 @@ package struct FollowGraph: Sendable {
         try await collection.resolve()
     }
 
-    /// - Parameter kinds: the data types of the dataset's own columns; `nil` for an empty column.
-    private func attributes(ofKinds kinds: [GraphWriter.Kind?]) -> [GraphWriter.Attribute] {
+    private var firstOwnValue: Int { Self.leadingValues + details.count }
+
+    /// The own columns that the nodes have. Call it when only the dataset's rows are declared.
+    private func chooseColumns(in collection: FollowCollection) throws -> [OwnColumn] {
+        guard let dataset else { return [] }
+        let (rule, first): (GraphColumns, Int) = (try ownColumns(), firstOwnValue)
+        var tallies: [GraphColumns.Tally] = dataset.headings.map { _ in GraphColumns.Tally() }
+        try collection.forEachDeclared { values in
+            for (column, value) in zip(tallies.indices, values.dropFirst(first)) { tallies[column].add(value) }
+        }
+        return tallies.indices.compactMap { column -> OwnColumn? in
+            guard column != dataset.accountColumn else { return (column, .text) }
+            let tally: GraphColumns.Tally = tallies[column]
+            return rule.shows(column, with: tally, takingNumbers: true) ? (column, tally.kind ?? .text) : nil
+        }
+    }
+
+    private func attributes(with chosen: [OwnColumn]) -> [GraphWriter.Attribute] {
         let own: [String] = dataset?.headings ?? []
         var all: [GraphWriter.Attribute] = Self.answerAttributes.map {
             .init(AnswerTable.heading($0.rawValue, beside: own))
         }
-        if let dataset {
+        if dataset != nil {
             all.append(.init(AnswerTable.heading("inDataset", beside: own), kind: .flag))
-            all += own.indices.map { .init(own[$0], kind: $0 == dataset.accountColumn ? .text : kinds[$0] ?? .text) }
+            all += chosen.map { .init(own[$0.column], kind: $0.kind) }
             all += details.map { column in
                 let isCount: Bool = if case .profile(let field) = column { field.kind == .count } else { false }
                 return .init(AnswerTable.heading(column.rawValue, beside: own), kind: isCount ? .integer : .text)

@@ -13,16 +13,20 @@ final class NetworkSummary {
     /// With more accounts the picture is unreadable, and with more lines a browser is slow.
     private static let (drawnAccounts, drawnFollows): (Int, Int) = (2000, 100_000)
     private static let ranked: Int = 15
-    /// A column can colour the picture only if its values are few, short and mostly repeated. That keeps personal data,
-    /// such as addresses or notes, out of an exported picture.
-    private static let (columns, valuesPerColumn, longestValue): (Int, Int, Int) = (40, 50, 200)
+    /// How many own columns are examined, besides those that are named.
+    private static let mostColumns: Int = 40
 
     private let record: DatasetRecord
+    private let rule: GraphColumns
+    /// The own columns whose cells are collected.
+    private let columns: [Int]
     private let sql: StatementCache
     private var network = DatasetNetwork()
 
-    init(of record: DatasetRecord, in folder: String) throws {
+    init(of record: DatasetRecord, with rule: GraphColumns, in folder: String) throws {
         self.record = record
+        self.rule = rule
+        columns = (rule.named + rule.candidates.prefix(Self.mostColumns)).sorted()
         sql = try .scratch(
             in: folder,
             tables: """
@@ -34,13 +38,13 @@ final class NetworkSummary {
     }
 
     /// What the collection must keep of a row: its verdict, its followers, its flags, `canWrite`, and its cells.
-    static func values(of row: AnswerRow, _ answer: AccountAnswer) -> [String] {
+    func values(of row: AnswerRow, _ answer: AccountAnswer) -> [String] {
         let followers: Int? = row.profile?.followersCount ?? answer.followers
         return [
             answer.verdict?.name ?? "", followers.map(String.init) ?? "", answer.flags.text,
             Reach.word(for: row.reach.canWrite),
         ]
-            + row.ownCells.prefix(columns).map { String($0.text.prefix(longestValue + 1)) }
+            + columns.map { String(row.ownCells[$0].text.prefix(GraphColumns.Tally.longestValue + 1)) }
     }
 
     /// - Parameter collection: resolved, with the ``values(of:_:)`` of the dataset's rows.
@@ -88,17 +92,14 @@ final class NetworkSummary {
             "SELECT name, account, followedBy, cells, id FROM inside ORDER BY followedBy + follows DESC, id LIMIT ?",
             Self.drawnAccounts
         ) { try ($0[4], Self.account(in: $0)) }
-        let useful: [Int] = record.headings.indices.prefix(Self.columns).filter { column in
-            let counts: [String: Int] = chosen.reduce(into: [:]) {
-                $0[$1.account.cells?[column] ?? "", default: 0] += 1
-            }
-            let filled: [Int] = counts.filter { !$0.key.isEmpty }.map(\.value)
-            return column != record.accountColumn && (2...Self.valuesPerColumn).contains(counts.count)
-                && 2 * filled.count { $0 == 1 } < filled.reduce(0, +)
-                && counts.keys.allSatisfy { $0.count <= Self.longestValue }
+        let useful: [Int] = columns.indices.filter { place in
+            var tally = GraphColumns.Tally()
+            for (_, account) in chosen { tally.add(account.cells?[place] ?? "") }
+            return rule.shows(columns[place], with: tally, takingNumbers: false)
+                && (tally.varies || rule.named.contains(columns[place]))
         }
         let keys: [String] = TableWriter.keys(for: record.headings)
-        network.columns = useful.map { keys[$0] }
+        network.columns = useful.map { keys[columns[$0]] }
         network.nodes = chosen.map { _, account in
             var node: DatasetNetwork.Account = account
             node.cells = useful.compactMap { account.cells?[$0] }

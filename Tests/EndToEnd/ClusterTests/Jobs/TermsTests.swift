@@ -337,10 +337,33 @@ struct TermsTests {
         try await run { office, _ in
             try await office.add(
                 "people", ["h1.example,7,0.5,02134", "h2.example,,-2,10"], header: "handle,seats,share,zip")
-            let text = try await office.call(.GET, "datasets/people/graph").text
+            let text = try await office.call(.GET, "datasets/people/graph?columns=zip").text
             let keys = text.matches(of: /attr.name="(\w+)" attr.type="(\w+)"/).suffix(4).map { "\($0.1) \($0.2)" }
             #expect(keys == ["seats long", "share double", "zip string", "label string"])
             #expect(text.contains(">h2.example</data></node>"))
+        }
+    }
+
+    @Test("a graph has numbers, repeated values and named columns, and never her records")
+    func ownColumns() async throws {
+        try await run { office, _ in
+            let rows: [String] = [1, 2, 3, 3, 3].map {
+                "h\($0).example,\($0 == 1 ? "" : "city"),\($0),\($0)@example.org,49301\($0),\($0 == 1 ? "" : "x,x,x")"
+            }
+            try await office.add("people", rows, header: "handle,desk,seats,email,phone,contactedAt,note,doNotContact")
+            for (query, named) in [("", ""), ("?columns=Email", " email")] {
+                let text = try await office.call(.GET, "datasets/people/graph\(query)").text
+                let keys = text.matches(of: /attr.name="(\w+)"/).map(\.1).joined(separator: " ")
+                #expect(keys.hasSuffix("inDataset handle desk seats\(named) label"), "\(keys)")
+                #expect(text.contains("@example.org") == !named.isEmpty)
+            }
+            #expect(try await office.call(.GET, "datasets/people/network").json["columns"] == ["desk"])
+            let picture = try await office.call(.GET, "datasets/people/graph?format=html&columns=email").text
+            #expect(picture.contains("1@example.org"))
+            for column in ["note", "missing"] {
+                let refused = try await office.node.api.operate(.GET, "/v1/datasets/people/graph?columns=\(column)")
+                #expect(refused.status == 409)
+            }
         }
     }
 }

@@ -178,7 +178,7 @@ struct DatasetRouteTests {
     func graph() async throws {
         try await TestNode.run { node in
             try await put(
-                node, "people?ask=followings,followers", "handle,note\nstar,<b>\nfan,\nloner,\nstar,second\nex,\n")
+                node, "people?ask=followings,followers", "handle,role\nstar,<b>\nfan,\nloner,\nstar,second\nex,\n")
             let volunteer = try await node.registered(1)
             try await list(node, volunteer, "followings", ["fan": ["star", "stranger"], "ex": ["star"]])
             try await list(node, volunteer, "followers", ["star": ["fan", "admirer"]])
@@ -188,7 +188,7 @@ struct DatasetRouteTests {
             #expect(try await lines(node, "/v1/export?what=follows&format=csv&service=followings").contains("ex,star"))
             #expect(try await node.api.operate(.GET, "/v1/stats").json["users"] == 4)
 
-            for path in ["/v1/datasets/people/graph", "/v1/export?format=graphml"] {
+            for path in ["/v1/datasets/people/graph?columns=role", "/v1/export?format=graphml"] {
                 let text = try await node.api.operate(.GET, path).text
                 let nodes = text.matches(of: /<node id="([a-z]+)"/).map { String($0.1) }
                 #expect(nodes.sorted() == ["admirer", "ex", "fan", "loner", "star", "stranger"])

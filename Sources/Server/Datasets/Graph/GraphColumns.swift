@@ -1,0 +1,74 @@
+import Tables
+import Values
+
+/// Decides which of the owner's columns a graph has. People pass graphs on, so it has none that looks personal.
+package struct GraphColumns: Sendable {
+    /// What the accounts have in one column, in bounded memory.
+    struct Tally {
+        /// Values repeat only if they are few and short, and most accounts share theirs. Addresses and notes do not.
+        static let (mostValues, longestValue): (Int, Int) = (50, 200)
+
+        /// How many accounts have each value; `nil` once the values are too many or too long.
+        private var counts: [String: Int]? = [:]
+        /// `nil` for an empty column.
+        private(set) var kind: GraphWriter.Kind?
+        private var hasNumber: Bool = false, hasText: Bool = false
+
+        mutating func add(_ value: String) {
+            counts?[value, default: 0] += 1
+            if counts?.count ?? 0 > Self.mostValues || value.count > Self.longestValue { counts = nil }
+            guard !value.isEmpty else { return }
+            let own: GraphWriter.Kind = GraphWriter.Kind(of: value)
+            kind = max(kind ?? .integer, own)
+            if own != .text { hasNumber = true } else if !value.answerText.isEmpty { hasText = true }
+        }
+
+        var hasOnlyNumbers: Bool { hasNumber && !hasText }
+        /// Whether the values tell any two accounts apart.
+        var varies: Bool { counts?.count != 1 }
+        var repeats: Bool {
+            let filled: [Int] = (counts ?? [:]).filter { !$0.key.isEmpty }.map(\.value)
+            return 2 * filled.count { $0 == 1 } < filled.reduce(0, +)
+        }
+    }
+
+    /// A phone number is made of digits, but is as personal as an address.
+    private static let phoneWords: Set<Substring> = [
+        "phone", "telephone", "tel", "telefon", "mobile", "cell", "fax", "whatsapp", "signal",
+    ]
+
+    /// The columns that the graph has whatever is in them.
+    let named: [Int]
+    /// The others that it may have. A column of flags is none of them, because it may tell who has refused.
+    let candidates: [Int]
+    private let headings: [String]
+
+    /// - Parameter wanted: the headings that the user has named.
+    /// - Throws: if one of them is missing, or records contacts, notes or refusals.
+    package init(of headings: [String], accountColumn: Int, naming wanted: [String]) throws(TableError) {
+        let layout = TableLayout(headings: headings, accountColumn: accountColumn)
+        let (records, flags): ([Int], [Int]) = (RecordColumns(of: layout).all, layout.columnsWithMarks)
+        let allowed: [Int] = headings.indices.filter { !records.contains($0) }
+        var named: Set<Int> = []
+        for name in wanted {
+            let found: [Int] = allowed.filter { headings[$0].foldedHeading == name.foldedHeading }
+            guard !found.isEmpty else {
+                let others: String = allowed.prefix(20).map { TableError.quoted(headings[$0]) }.joined(separator: ", ")
+                throw TableError(
+                    "a graph cannot have the column \(TableError.quoted(name)), and never has contacts, notes or "
+                        + "refusals; give --columns (over HTTP: columns=) some of \(others)", field: "columns")
+            }
+            named.formUnion(found)
+        }
+        self.headings = headings
+        self.named = named.sorted()
+        candidates = allowed.filter { $0 != accountColumn && !named.contains($0) && !flags.contains($0) }
+    }
+
+    /// - Parameter takingNumbers: `false` for the picture, which can only colour by a value.
+    func shows(_ column: Int, with tally: Tally, takingNumbers: Bool) -> Bool {
+        guard candidates.contains(column) else { return named.contains(column) }
+        let isPhone: Bool = headings[column].headingWords.contains(where: Self.phoneWords.contains)
+        return tally.repeats || takingNumbers && tally.hasOnlyNumbers && !isPhone
+    }
+}
