@@ -2,28 +2,42 @@ import CheckClient
 import Files
 import Foundation
 
-/// Where a command writes a table or a graph: a file that appears whole or not at all, or standard output.
+/// Where a command writes a table or a graph: a file that appears whole or not at all, or a stream.
 package struct OutputFile: Sendable {
     /// `nil`: standard output.
     package let path: String?
     /// Whether the file gets mode `0600`, whatever the umask or an earlier file say.
     private let isPrivate: Bool
+    /// The file as the command has found it, and whether a spreadsheet had it open then.
+    private let found: FileState?
+    private var wasOpen: Bool = false
 
     /// - Throws: if the file could not be written. So a command can fail before it does any work.
     package init(_ given: String?, isPrivate: Bool = false) throws(CommandFailure) {
         self.isPrivate = isPrivate
         path = given == "-" ? nil : given
+        found = path.flatMap(FileState.init)
+        wasOpen = spreadsheetLock != nil
         guard let path else { return }
         var isFolder: ObjCBool = false
         let exists: Bool = FileManager.default.fileExists(atPath: path, isDirectory: &isFolder)
         guard !isFolder.boolValue else { throw CommandFailure("\(path) is a folder; give the name of a file") }
-        guard access(Self.target(of: path).deletingLastPathComponent().path, W_OK | X_OK) == 0,
+        guard Self.isStream(path) || access(Self.target(of: path).deletingLastPathComponent().path, W_OK | X_OK) == 0,
             !exists || access(path, W_OK) == 0
         else { throw .writing(path, errno) }
     }
 
+    /// Whether writing replaces anything.
+    package var hasContents: Bool { found?.size ?? 0 > 0 }
+
+    /// Whether the path names a pipe or a device, such as `/dev/null`. It is written into, and never replaced.
+    package static func isStream(_ path: String) -> Bool {
+        var status = stat()
+        return stat(path, &status) == 0 && ![S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT)
+    }
+
     /// A link stays a link: the file that it leads to is replaced.
-    private static func target(of path: String) -> URL { URL(filePath: path).absoluteURL.resolvingSymlinksInPath() }
+    package static func target(of path: String) -> URL { URL(filePath: path).absoluteURL.resolvingSymlinksInPath() }
 
     /// Whether both paths name one file, also through links.
     package static func isSameFile(_ first: String, _ second: String) -> Bool {
@@ -41,10 +55,20 @@ package struct OutputFile: Sendable {
     }
 
     /// Writes what `produce` passes to its argument. If that throws, an existing file stays as it was.
+    ///
+    /// - Throws: also if somebody has edited or opened the file since the command began. The output is then beside it.
     package func write<Result>(_ produce: (_ write: ([UInt8]) async throws -> Void) async throws -> Result) async throws
         -> Result
     {
         guard let path else { return try await produce { Terminal.export($0) } }
+        if Self.isStream(path) {
+            let descriptor: Int32 = open(path, O_WRONLY | O_CLOEXEC)
+            guard descriptor >= 0 else { throw CommandFailure.writing(path, errno) }
+            defer { close(descriptor) }
+            return try await produce { bytes in
+                if let fault = Terminal.writeAll(bytes, to: descriptor) { throw CommandFailure.writing(path, fault) }
+            }
+        }
         let target: URL = Self.target(of: path)
         let part: String = target.deletingLastPathComponent().appending(path: ".dmcheck-\(UUID().uuidString).part").path
         var old = stat()
@@ -59,8 +83,47 @@ package struct OutputFile: Sendable {
         // This only adds what the umask took away. Some shares, and some drives in WSL, refuse it.
         if let keptMode { fchmod(file.number, keptMode) }
         try file.sync()
-        guard rename(part, target.path) == 0 else { throw CommandFailure.writing(path, errno) }
-        return result
+        let isEdited: Bool = FileState(at: path).map { $0 != found || !wasOpen && spreadsheetLock != nil } ?? false
+        let beside: String? = isEdited ? Self.freePath(beside: path) : nil
+        guard rename(part, beside ?? target.path) == 0 else { throw CommandFailure.writing(beside ?? path, errno) }
+        guard let beside else { return result }
+        throw CommandFailure(
+            "\(path) was edited or opened while the command ran, so it stays as it is, and the output is in \(beside); "
+                + "save and close it, and run the command again")
+    }
+
+    /// A path that no file has: `people-new.csv` beside `people.csv`, or else `people-new-2.csv` and so on.
+    private static func freePath(beside path: String) -> String {
+        let type: String = URL(filePath: path).pathExtension
+        let ending: String = type.isEmpty ? "" : "." + type
+        let stem: String = "\(path.dropLast(ending.count))-new"
+        var free: String = stem + ending
+        var number: Int = 1
+        var status = stat()
+        while lstat(free, &status) == 0 {
+            number += 1
+            free = "\(stem)-\(number)\(ending)"
+        }
+        return free
+    }
+}
+
+/// What changes whenever a regular file is saved.
+package struct FileState: Hashable, Sendable {
+    package let size: Int
+    package let text: String
+
+    /// `nil` if there is no regular file.
+    package init?(at path: String) {
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
+        #if canImport(Darwin)
+            let time: timespec = status.st_mtimespec
+        #else
+            let time: timespec = status.st_mtim
+        #endif
+        size = Int(status.st_size)
+        text = "\(size) \(time.tv_sec) \(time.tv_nsec)"
     }
 }
 

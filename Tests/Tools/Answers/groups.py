@@ -27,7 +27,7 @@ def check(size, *arguments, output="-o"):
     environment = {key: value for key, value in os.environ.items() if not key.startswith("DMCHECK_")}
     environment.update(DMCHECK_BLUESKY_URL=address, DMCHECK_BLUESKY_LINK_URL=address, DMCHECK_X_URL=address)
     environment.update(DMCHECK_BLUESKY_RATE="10000", XDG_STATE_HOME=str(FOLDER))
-    command = [PROGRAM, "check", *arguments, output, TABLE]
+    command = [PROGRAM, "check", *arguments, output, TABLE, *(["--force"] if output == "-o" else [])]
     _, status, usage = os.wait4(subprocess.Popen(command, env=environment, stderr=subprocess.DEVNULL).pid, 0)
     if status:
         sys.exit(f"dmcheck check {arguments[0]} has failed")

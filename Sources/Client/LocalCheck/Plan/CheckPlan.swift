@@ -57,6 +57,8 @@ package struct CheckPlan: Sendable {
     package var filter: RowFilter = RowFilter()
     package var graph: String?
     package var graphFormat: GraphFormat = .graphml
+    /// The own columns that the graph has besides the usual ones.
+    package var graphColumns: [String] = []
     package var within: Bool = false
     package var depth: Int = 0
     package var maxConnections: Int = CommonLimits.datasetMaxConnections
@@ -79,7 +81,7 @@ package struct CheckPlan: Sendable {
     /// - Throws: also after writing, if answers are missing.
     package func run() async throws {
         // Reading a group can take long and cost money, so first make sure that the output can be written.
-        for path in [update ?? output, graph] { _ = try OutputFile(path) }
+        let outputs: CheckFiles = try await CheckFiles(of: self)
         let table: TableUpdate? = if let update { try await TableUpdate(of: update, by: self) } else { nil }
         var plan: CheckPlan = table?.plan ?? self
         var source: SourceOptions = self.source
@@ -89,7 +91,8 @@ package struct CheckPlan: Sendable {
         let senders: Senders? = source.origin.isFile ? nil : try await platforms.find()
         try await table?.requireOwn(senders)
         let file = try await SourceFile(
-            source, for: table == nil ? .check : .update, senders: senders, isFresh: fresh, isQuiet: json
+            source, for: table == nil ? .check : .update, senders: senders, isFresh: fresh, isQuiet: json,
+            inputs: outputs.inputs
         ) { _ = try table?.renewsGroups($0) }
         var summary: CheckSummary?
         var input: CheckInput?
@@ -101,7 +104,7 @@ package struct CheckPlan: Sendable {
         if table == nil { plan.source = file.source } else { plan.source.limit = file.source.limit }
         input =
             if let table { try await table.merge(file, senders: senders) } else { try await CheckInput(ofGroup: file) }
-        let run = try await CheckRun(plan, of: file, groupInput: input) {
+        let run = try await CheckRun(plan, of: file, groupInput: input, to: outputs) {
             source.origin.isFile ? try await platforms.find() : senders
         }
         summary = try await run.run()

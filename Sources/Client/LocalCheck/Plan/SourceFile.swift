@@ -34,18 +34,26 @@ package struct SourceFile: Sendable {
     /// The pages of `--except`, if the rows come from no group.
     private var keptExceptions: [KeptWork] = []
 
+    package init(_ source: SourceOptions, for purpose: Purpose, isFresh: Bool = false, isQuiet: Bool) async throws {
+        try await self.init(source, for: purpose, senders: nil, isFresh: isFresh, isQuiet: isQuiet, inputs: []) { _ in }
+    }
+
     /// - Parameters:
     ///   - isFresh: forgets what earlier runs have read.
+    ///   - read: the user's file, if it has been read already.
     ///   - accept: sees the titles of the groups before any member is read, and may refuse them.
-    package init(
-        _ source: SourceOptions, for purpose: Purpose, senders: Senders? = nil, isFresh: Bool = false, isQuiet: Bool,
-        accept: (GroupTitles) throws -> Void = { _ in }
+    init(
+        _ source: SourceOptions, for purpose: Purpose, senders: Senders?, isFresh: Bool, isQuiet: Bool,
+        inputs read: [CheckInput], accept: (GroupTitles) throws -> Void
     ) async throws {
         self.source = source
         // Confirming a sender on X has cost one look-up.
         if source.hasSender(on: .x) { self.source.limit = source.limit.map { $0 - 1 } }
         if let failure = source.origin.missingAtSign { throw failure }
-        if source.origin.isFile, !source.exceptions.isEmpty { inputs = try await CheckInput.columns(of: source) }
+        inputs = read
+        if source.origin.isFile, !source.exceptions.isEmpty, read.isEmpty {
+            inputs = try await CheckInput.columns(of: source)
+        }
         let platforms: [Platform] = Platform.allCases.filter(hasAccounts)
         exclusions = try await Exclusions(filesOf: source, on: Set(platforms))
         func keep(_ key: String) throws -> KeptWork {

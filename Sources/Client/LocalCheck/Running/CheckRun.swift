@@ -22,7 +22,7 @@ struct CheckRun: Sendable {
     private static let cacheMiB: Int = 4
 
     /// Without `-o`, a terminal gets only the first rows of a table that is longer than this.
-    private static let rowsOnTerminal: (most: Int, first: Int) = (50, 20)
+    private static let rowsOnTerminal: Int = 50
 
     private let plan: CheckPlan
     private let file: SourceFile
@@ -37,14 +37,16 @@ struct CheckRun: Sendable {
     /// Reads the rows, and makes sure that their answers can be written. Only then does it ask for the senders.
     ///
     /// - Parameter groupInput: the rows, if they come from a group.
-    init(_ plan: CheckPlan, of file: SourceFile, groupInput: CheckInput?, senders: () async throws -> Senders?)
-        async throws
-    {
+    init(
+        _ plan: CheckPlan, of file: SourceFile, groupInput: CheckInput?, to outputs: CheckFiles,
+        senders: () async throws -> Senders?
+    ) async throws {
         self.plan = plan
         self.file = file
-        table = try OutputFile(plan.output)
-        graph = try plan.graph.map { try OutputFile($0) }
+        table = outputs.table
+        graph = outputs.graph
         columns = try await Self.readColumns(for: plan, of: file, groupInput: groupInput)
+        if let groupInput { try plan.requireGraphColumns(in: groupInput.layout) }
         output = try await CheckOutput(plan, columns.map(\.input), of: file.source.origin, without: file.exclusions)
         self.senders = try await senders()
     }
@@ -70,7 +72,7 @@ struct CheckRun: Sendable {
         }
         if !hasAnswers || (try? result.get())?.isAnswered == true {
             kept.remove()
-        } else if case .success(let summary) = result, plan.writesOverInput, summary.output == plan.output {
+        } else if case .success = result, plan.writesOverInput {
             kept.pass(to: try await CheckInput.digest(ofFiles: [source.file]))
         }
         return try result.get()
@@ -224,7 +226,7 @@ struct CheckRun: Sendable {
             let dataset: Dataset? = try await stored.access.summaries(of: [stored.main]).first
             summaries.append(CheckSummary(plan, of: file, layout: column.input.layout, dataset: dataset))
             answers.append(
-                RowAnswers(
+                try await RowAnswers(
                     plan, for: column.input, from: stored, keeping: column.answers, senders: senders, marks: marks,
                     exclusions: file.exclusions,
                     after: ending))
@@ -233,85 +235,52 @@ struct CheckRun: Sendable {
         if let graph {
             var follows = FollowGraph(of: datasets[0].main, withAllLists: plan.depth > 0, with: datasets[0].access)
             follows.isWithin = plan.within
+            follows.columns = graphColumns(among: datasets[0].main.headings)
             follows.omits = { [exclusions = file.exclusions] in exclusions.cover($0) }
             summaries[0].count(try await graph.write { try await follows.write(plan.graphFormat, to: $0) })
         }
         let input: CheckInput = columns[0].input
         let isShortened: Bool =
-            plan.output == nil && !plan.json && !output.isForReading && input.rows > Self.rowsOnTerminal.most
+            plan.output == nil && !plan.json && !output.isForReading && input.rows > Self.rowsOnTerminal
             && isatty(STDOUT_FILENO) == 1
-        let place: OutputFile = isShortened ? try temporaryPlace(for: input) : try await self.place(for: input)
-        var shown: [AnswerRow] = []
-        var replaced: ReplacedTable? = try await ReplacedTable(by: plan)
-        defer { replaced?.removeCopyUnlessNeeded() }
+        let place: OutputFile = isShortened ? try temporaryPlace(for: input) : table
         let omissions: CheckOutput.Omissions = try await place.write { write in
             try await output.write(
-                answer: { column, row in
-                    let answered: AnswerRow = try await answers[column].answer(to: row, counting: &summaries[column])
-                    if isShortened, column == 0, shown.count < Self.rowsOnTerminal.first,
-                        output.keeps(row, with: answered)
-                    {
-                        shown.append(answered)
-                    }
-                    return answered
-                }, to: write)
+                answer: { column, row in try await answers[column].answer(to: row, counting: &summaries[column]) },
+                to: write)
         }
+        if !plan.writesOverInput { table.noteWritten(from: AnswerSource(of: plan, input: nil)) }
         var summary: CheckSummary = summaries[0]
         summary.otherColumns = summaries.count > 1 ? Array(summaries.dropFirst()) : nil
-        if plan.filter.leavesRowsOut || !source.exceptions.isEmpty { summary.rowsWritten = omissions.remaining }
-        summary.doubtfulLeftOut = omissions.doubtful
-        summary.doNotContactLeftOut = omissions.marked
-        if plan.filter.notContacted {
-            summary.contactedLeftOut = omissions.contacted
-        } else if plan.filter.only != nil {
-            summary.contacted = omissions.contacted
-        }
-        if plan.filter.notContacted, input.layout.contactedColumns.isEmpty {
-            summary.closingWarnings.append(
-                "--not-contacted found no column contactedAt; check the table in which you record your contacts under "
-                    + "that heading")
-        }
-        if let warning = await replaced?.compareWithNewTable(madeFrom: input.file) {
-            summary.oldTable = replaced?.copy
-            summary.closingWarnings.append(warning)
-        }
+        summary.count(omissions, of: input, for: plan)
         let leftOut: [AccountSet] = columns.map(\.input.exceptedAccounts) + answers.map(\.exceptedAccounts)
-        summary.exceptLeftOut = source.exceptions.isEmpty ? nil : input.excepted + omissions.excepted
-        summary.notes = output.repairs + file.exclusions.notes(afterLeavingOut: leftOut) + notes(on: place, omissions)
+        summary.notes = output.repairs + file.exclusions.notes(afterLeavingOut: leftOut) + notes(on: omissions)
         summary.isBrief = output.isForReading && source.exceptions.isEmpty
         summary.remarks = ending.remarks
         summary.unreadLists += ending.unreadLists
         summary.advice = output.advice
-        if place.path != table.path { summary.output = place.path }
         if isShortened {
-            Terminal.put(ReadableAnswers(to: source).text(of: shown, accountColumn: input.layout.accountColumn))
+            summary.output = place.path
+            Terminal.put(
+                ReadableAnswers(to: source).text(of: omissions.firstRows, accountColumn: input.layout.accountColumn))
             summary.advice =
                 "a terminal shows only the first rows, and that file is removed after a week; -o FILE names your own"
-        } else if place.path != table.path {
-            summary.advice = "\(source.file) has changed since the check began, so the answers are in another file"
         }
         return summary
     }
 
-    private func notes(on place: OutputFile, _ omissions: CheckOutput.Omissions) -> [String] {
-        var notes: [String] = []
-        if let first = omissions.firstRepeated {
-            notes.append(
-                "the new table has \(Wording.count(omissions.repeated, "row")) with the accountID of an earlier row. "
-                    + "Write to each person only once. For example, search the table for \(first.text)")
-        }
-        if omissions.texts > 0 {
-            notes.append(
-                "the file's code page, \(columns[0].input.layout.notes.encoding ?? ""), cannot hold the name or bio of "
-                    + "\(Wording.count(omissions.texts, "new row")), so those cells are empty; save it as UTF-8 or .xlsx"
-            )
-        }
-        if let lock = place.spreadsheetLock, let path = place.path {
-            notes.append(
-                "the lock file \(lock) shows that a spreadsheet program has \(path) open; close it there without "
-                    + "saving, and open it again, or the old answers will replace these")
-        }
-        return notes
+    /// The columns that the graph has whatever is in them: the named ones, and those that the check itself has made.
+    private func graphColumns(among headings: [String]) -> [String] {
+        let input: CheckInput = columns[0].input
+        return input.isOfPages ? headings : plan.graphColumns + headings.dropFirst(input.layout.headings.count)
+    }
+
+    private func notes(on omissions: CheckOutput.Omissions) -> [String] {
+        guard omissions.texts > 0 else { return [] }
+        return [
+            "the file's code page, \(columns[0].input.layout.notes.encoding ?? ""), cannot hold the name or bio of "
+                + "\(Wording.count(omissions.texts, "new row")), so those cells are empty; save it as UTF-8 or .xlsx"
+        ]
     }
 
     /// A file for a table that is too long for the terminal. It expires like saved work.
@@ -319,13 +288,6 @@ struct CheckRun: Sendable {
         let folder = try KeptWork(in: KeptWork.parent(), contents: input.digest, terms: ["table"], isFresh: true)
         let ending: String = plan.isLikeInput && input.layout.shape.isJSONLines ? "ndjson" : "csv"
         return try OutputFile("\(folder.path)/answers.\(ending)", isPrivate: true)
-    }
-
-    /// Where the table goes. If the input was edited during the check, it is not overwritten.
-    private func place(for input: CheckInput) async throws -> OutputFile {
-        guard plan.writesOverInput, let now = try? await CheckInput.digest(ofFiles: [source.file]), now != input.digest
-        else { return table }
-        return try OutputFile(OutputFile.freePath(beside: source.file, adding: "answers"), isPrivate: true)
     }
 }
 

@@ -60,7 +60,11 @@ struct CheckCommand: AsyncParsableCommand {
             completion: .file())
         var except: [String] = []
 
-        @Flag(help: "Leave out the accounts that have a contactedAt, or the flag contactedElsewhere or doNotContact.")
+        @Flag(
+            help: """
+                Leave out those who have a contactedAt or contacted, or are marked doNotContact or contactedElsewhere, \
+                and list each account once.
+                """)
         var notContacted: Bool = false
 
         @Flag(help: "Write a copy of the input file with the answers added. Implied if -o names the input.")
@@ -77,7 +81,11 @@ struct CheckCommand: AsyncParsableCommand {
                 valueName: "file"), completion: .file())
         var update: String?
 
-        @Flag(help: "Update the table even if it seems to belong to other groups or senders.")
+        @Flag(
+            help: """
+                Replace the file of -o or --graph even if your work in it is lost. With --update, update the table even \
+                if it seems to belong to other groups or senders.
+                """)
         var force: Bool = false
 
         @Option(help: ArgumentHelp("Keep earlier answers that are younger than this: 12h, 30d.", valueName: "age"))
@@ -94,6 +102,8 @@ struct CheckCommand: AsyncParsableCommand {
             completion: .file()
         )
         var graph: String?
+
+        @OptionGroup var columns: GraphColumnChoice
 
         @Flag(help: "Keep only the file's own accounts in the graph.")
         var within: Bool = false
@@ -125,6 +135,7 @@ struct CheckCommand: AsyncParsableCommand {
         plan.filter = verdicts.filter
         plan.filter.notContacted = writing.notContacted
         plan.graph = follows.graph
+        plan.graphColumns = follows.columns.headings
         plan.within = follows.within
         plan.depth = follows.depth
         plan.maxConnections = follows.maxConnections
@@ -180,7 +191,19 @@ struct CheckCommand: AsyncParsableCommand {
                 plan.source.exceptedGroups.contains { $0.platform != rows.groups?.platform ?? $0.platform },
                 "--except names a group on another platform, which has none of these accounts."
             ),
-            (again.force && !isUpdate, "--force is for --update."),
+            (
+                again.force && !isUpdate && writing.output == nil && follows.graph == nil,
+                "--force is for -o, --graph and --update."
+            ),
+            (
+                writing.notContacted && rows.groups != nil && writing.except.isEmpty,
+                "--not-contacted needs the table in which you record your contacts, and a new reading of a group has no "
+                    + "records. Give that table as the input: dmcheck check TABLE --from NAME --not-contacted."
+            ),
+            (
+                !plan.graphColumns.isEmpty && follows.graph == nil,
+                "--columns needs --graph. For the column of accounts, give --column."
+            ),
             (follows.graph != nil && !asksForLists, "--graph needs followings or followers in --ask."),
             (follows.within && follows.graph == nil, "--within needs --graph."),
             (follows.graph == "-", "--graph needs the name of a file."),
@@ -217,18 +240,18 @@ struct CheckCommand: AsyncParsableCommand {
         if let fault = faults.first(where: \.applies) { throw ValidationError(fault.message) }
     }
 
-    /// `--from ME --except a.csv b.csv` checks `b.csv`, which its author may have meant to leave out as well.
-    private func warningsAboutExcept(in arguments: [String]) -> [String] {
-        guard source.senders?.all.count == 1 else { return [] }
-        let inputs: [String] = [source.file] + source.others
-        return writing.except.filter { value in
-            arguments.contains(["--except", value, source.file])
-                || arguments.contains(["--except=\(value)", source.file])
-        }.map { value in
-            let options: String = ([value] + inputs).map { "--except \($0.shellWord)" }.joined(separator: " ")
-            return
-                "the accounts of \(inputs.joined(separator: " ")) were checked, not left out, because --except takes "
-                + "one value; to check your followers without them, write \(options)"
+    /// `--except` takes one value, so `--except a.csv b.csv` checks `b.csv`. That is refused if the command would make
+    /// sense without it, because its author may have meant to leave it out as well.
+    private func requireClearExceptions(in arguments: [String]) throws(WrongUsage) {
+        let spare: [String] = (source.senders?.all.count == 1 ? [source.file] : []) + source.others
+        for value in writing.except {
+            for input in spare
+            where arguments.contains(["--except", value, input]) || arguments.contains(["--except=\(value)", input]) {
+                throw WrongUsage(
+                    "--except takes one value, so \(input) would be checked, and not left out. To leave both out, write "
+                        + "--except \(value.shellWord) --except \(input.shellWord). To check it, put it before --except."
+                )
+            }
         }
     }
 
@@ -253,8 +276,7 @@ struct CheckCommand: AsyncParsableCommand {
 
     func run() async throws {
         var plan: CheckPlan = try plan()
-        plan.warnings = warningsAboutExcept(in: CommandLine.arguments)
-        if writing.json { plan.warnings += ArgumentWarnings(Array(CommandLine.arguments.dropFirst())).all }
+        try requireClearExceptions(in: CommandLine.arguments)
         if let warning = warningAboutDepth(in: plan) {
             plan.depth = 0
             if writing.json { plan.warnings.append(warning) }

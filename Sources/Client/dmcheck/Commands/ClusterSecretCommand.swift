@@ -2,6 +2,7 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 import Foundation
+import LocalCheck
 import Node
 import Values
 
@@ -66,6 +67,9 @@ struct ClusterSecretCommand: AsyncParsableCommand {
             help: ArgumentHelp("The file to write (default: standard output).", valueName: "file"), completion: .file())
         var out: String?
 
+        @Flag(help: "Replace the file of --out even if it holds more than a certificate.")
+        var force: Bool = false
+
         @Flag(help: "Print JSON.")
         var json: Bool = false
 
@@ -79,6 +83,10 @@ struct ClusterSecretCommand: AsyncParsableCommand {
                 throw ValidationError("give --join and --cluster-secret-file")
             }
             let file = try OutputFile(out)
+            let certificate: OutputContents = .text("single certificate") {
+                $0.hasPrefix("-----BEGIN CERTIFICATE-----") && $0.ranges(of: "-----BEGIN").count == 1
+            }
+            try await file.requireReplaceable(by: certificate, option: "--out", force: force)
             let pem: String = try await ClusterSecret.read(path)
                 .authority(at: settings.join.map { try StartSettings.member($0, port: peer.port) })
             if file.path != nil || !json { try await file.write { write in try await write(Array(pem.utf8)) } }

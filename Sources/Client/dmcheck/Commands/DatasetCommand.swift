@@ -31,18 +31,20 @@ struct DatasetCommand: AsyncParsableCommand {
         var name: String
 
         @Option(
+            name: .customLong("ask"),
             help: ArgumentHelp(
                 "Questions to add, separated by commas: dm, followings, followers.", valueName: "questions"))
-        var ask: String?
+        private var questionLists: [String] = []
 
         @Flag(inversion: .prefixedNo, help: "Keep each account's name, bio and counts, or erase them.")
         var details: Bool?
 
         @Option(
+            name: .customLong("from"),
             help: ArgumentHelp(
                 "Who will write: up to \(CommonLimits.senders) accounts on Bluesky, with commas.",
                 valueName: "accounts|none"))
-        var from: String?
+        private var senderLists: [String] = []
 
         @Option(
             name: .customLong("source"),
@@ -53,6 +55,8 @@ struct DatasetCommand: AsyncParsableCommand {
         @OptionGroup var terms: TermOptions
         @OptionGroup var cluster: ClusterOptions
 
+        private var ask: String? { questionLists.commaList }
+        private var from: String? { senderLists.commaList }
         private var source: String? { sources.isEmpty ? nil : sources.joined(separator: " ") }
 
         func validate() throws {
@@ -131,12 +135,7 @@ struct DatasetCommand: AsyncParsableCommand {
         @Argument(help: "The dataset.")
         var name: String
 
-        @Option(
-            name: .shortAndLong,
-            help: ArgumentHelp(
-                "The output file; its extension sets the format (default: standard output).", valueName: "file"),
-            completion: .file())
-        var output: String?
+        @OptionGroup var file: DownloadOptions
 
         @Option(help: "The format (csv).")
         var format: TableFormat?
@@ -151,29 +150,31 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
-        func validate() throws { _ = try cluster.tableFormat(format, for: output) }
+        func validate() throws { _ = try cluster.tableFormat(format, for: file.output) }
 
         func run() async throws {
-            let chosen: TableFormat = try cluster.tableFormat(format, for: output)
+            let chosen: TableFormat = try cluster.tableFormat(format, for: file.output)
             let call = CheckClient.Call.exportDataset(
                 name, format: chosen.rawValue, only: verdicts.only,
                 changedSince: changedSince?.text, notContacted: notContacted)
-            let (dataset, counts) = try await cluster.download(call, of: name, to: OutputFile(output), withCounts: true)
+            let (dataset, counts) = try await cluster.download(call, of: name, to: file, withCounts: true) {
+                .answers(source(of: $0, as: chosen, from: $1))
+            }
             await MadeUpRows(cluster: cluster, dataset: dataset).report(counts, as: "exported row")
-            if let counts { reportLeftOut(counts) }
+            let leftOut: [String] = counts?.leftOut.phrases ?? []
+            if !leftOut.isEmpty { Terminal.printError("left out: \(leftOut.joined(separator: ", "))") }
         }
 
-        private func reportLeftOut(_ counts: ExportCounts) {
-            let reasons: [(count: Int, text: String)] = [
-                (counts.leftOut.contacted, "contacted"),
-                (counts.leftOut.contactedElsewhere, "contacted in another dataset"),
-                (counts.leftOut.doNotContact, "flagged doNotContact"),
-            ]
-            let parts: [String] = reasons.filter { $0.count > 0 }.map { "\(Wording.count($0.count, "row")) \($0.text)" }
-            if !parts.isEmpty { Terminal.printError("left out: \(parts.joined(separator: ", "))") }
-            guard counts.doubtful > 0 else { return }
-            Terminal.printError(
-                "--only has left out \(Wording.count(counts.doubtful, "doubtful row")); export without it to see them")
+        private func source(of dataset: Dataset, as format: TableFormat, from client: ClusterClient) -> AnswerSource {
+            var filter: RowFilter = verdicts.filter
+            filter.notContacted = notContacted
+            // An earlier export was made with an earlier date.
+            filter.changedSince = changedSince == nil ? nil : .never
+            let identity: String = "\(name) \(dataset.createdAt.timeIntervalSince1970)"
+            return AnswerSource(dataset: identity, accountHeading: dataset.accountColumn, filter: filter) { write in
+                try await client.save(
+                    .exportDataset(name, format: format.rawValue, only: nil, changedSince: nil), with: write)
+            }
         }
     }
 
@@ -186,12 +187,7 @@ struct DatasetCommand: AsyncParsableCommand {
         @Argument(help: "The dataset.")
         var name: String
 
-        @Option(
-            name: .shortAndLong,
-            help: ArgumentHelp(
-                "The output file; its extension sets the format (default: standard output).", valueName: "file"),
-            completion: .file())
-        var output: String?
+        @OptionGroup var file: DownloadOptions
 
         @Option(help: "The format (graphml).")
         var format: GraphFormat?
@@ -202,18 +198,22 @@ struct DatasetCommand: AsyncParsableCommand {
         @Flag(help: "Keep only the dataset's own accounts.")
         var within: Bool = false
 
+        @OptionGroup var columns: GraphColumnChoice
         @OptionGroup var cluster: ClusterOptions
 
         private func chosenFormat() throws -> GraphFormat {
-            try .chosen(format, for: output, option: "-o", usual: cluster.json ? .ndjson : .graphml)
+            try .chosen(format, for: file.output, option: "-o", usual: cluster.json ? .ndjson : .graphml)
         }
 
         func validate() throws { _ = try chosenFormat() }
 
         func run() async throws {
+            let chosen: GraphFormat = try chosenFormat()
             let call = CheckClient.Call.datasetGraph(
-                name, format: try chosenFormat().rawValue, asOf: asOf?.text, within: within)
-            let (dataset, counts) = try await cluster.download(call, of: name, to: OutputFile(output), withCounts: true)
+                name, format: chosen.rawValue, asOf: asOf?.text, within: within, columns: columns.headings.commaList)
+            let (dataset, counts) = try await cluster.download(call, of: name, to: file, withCounts: true) { _, _ in
+                .graph(chosen)
+            }
             if dataset.questions == ["dm"] {
                 Terminal.printError(
                     "dmcheck: the dataset does not ask for lists, so edges are missing; run \"dmcheck dataset set "
@@ -236,12 +236,7 @@ struct DatasetCommand: AsyncParsableCommand {
         @Argument(help: "The dataset.")
         var name: String
 
-        @Option(
-            name: .shortAndLong,
-            help: ArgumentHelp(
-                "The output file; its extension sets the format (default: standard output).", valueName: "file"),
-            completion: .file())
-        var output: String?
+        @OptionGroup var file: DownloadOptions
 
         @Option(help: "The format (csv).")
         var format: TableFormat?
@@ -251,12 +246,13 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
-        func validate() throws { _ = try cluster.tableFormat(format, for: output) }
+        func validate() throws { _ = try cluster.tableFormat(format, for: file.output) }
 
         func run() async throws {
-            let chosen: TableFormat = try cluster.tableFormat(format, for: output)
+            let chosen: TableFormat = try cluster.tableFormat(format, for: file.output)
             try await cluster.download(
-                .datasetChanges(name, format: chosen.rawValue, since: since?.text), of: name, to: OutputFile(output))
+                .datasetChanges(name, format: chosen.rawValue, since: since?.text), of: name, to: file
+            ) { _, _ in .changes }
         }
     }
 
@@ -291,18 +287,23 @@ struct DatasetCommand: AsyncParsableCommand {
         @Argument(help: "The dataset.")
         var name: String
 
+        @Flag(help: "Delete it even if it has contacts or notes.")
+        var force: Bool = false
+
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            // A dataset can be deleted even if its counts cannot be read.
-            let old: Dataset? = try? await cluster.answer(to: .dataset(name)).value
-            if let ticks = old?.contacted, let notes = old?.notes, ticks + notes > 0 {
-                Terminal.printError(
-                    "dmcheck: \(Wording.count(ticks, "contact")) and \(Wording.count(notes, "note")) will be forgotten"
-                        + (ticks > 0 ? ", so other datasets may offer these people again" : "")
-                        + "; \"do not contact\" stays for accounts with an id")
+            let done: String = "erased the dataset \(name)"
+            do {
+                try await cluster.perform(.deleteDataset(name, force: force), done)
+            } catch ClientError.refused(let problem) where problem.detail?.contains("--force") == true {
+                let detail: String = problem.detail ?? ""
+                guard isatty(STDIN_FILENO) == 1, Terminal.isWatched else { throw WrongUsage(detail) }
+                guard Terminal.agrees(to: "\(detail.prefix { $0 != ";" }). Delete it?") else {
+                    throw CommandFailure("the dataset \(name) stays")
+                }
+                try await cluster.perform(.deleteDataset(name, force: true), done)
             }
-            try await cluster.perform(.deleteDataset(name), "erased the dataset \(name)")
         }
     }
 }
@@ -317,7 +318,7 @@ struct TermOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Recheck answers older than this: 0s, 12h, 30d (default: 7d; on X, never).", valueName: "age"))
+            "Recheck answers older than this: 0s, 12h, 30d (default: 7d; on X, 30d).", valueName: "age"))
     var maxAge: LengthOfTime?
 
     @Option(

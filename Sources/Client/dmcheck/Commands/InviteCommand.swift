@@ -29,7 +29,7 @@ struct InviteCommand: AsyncParsableCommand {
                 ? .createVouchingInvite(uses: uses, expiresInSeconds: expires.seconds)
                 : .createInvite(uses: uses, expiresInSeconds: expires.seconds)
             var made: Invite = Invite()
-            try await secret.write(asJSON: cluster.json, \.linkOrInvite) {
+            try await secret.write(asJSON: cluster.json, \.linkOrInvite, havingMark: "#invite=") {
                 let answer: Verbatim<Invite> = try await cluster.answer(to: call)
                 made = answer.value
                 return answer

@@ -163,7 +163,7 @@ struct JoinTokenCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            try await secret.write(asJSON: cluster.json, \.token) {
+            try await secret.write(asJSON: cluster.json, \.token, havingMark: "dmcheck-join-") {
                 try await cluster.answer(to: .createJoinToken(uses: uses, expiresInSeconds: expires.seconds))
             }
         }

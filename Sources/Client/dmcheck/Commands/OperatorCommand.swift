@@ -33,7 +33,9 @@ struct OperatorCommand: AsyncParsableCommand {
         @OptionGroup var secret: SecretOutput
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await secret.write(asJSON: cluster.json, \.token, make: create) }
+        func run() async throws {
+            try await secret.write(asJSON: cluster.json, \.token, havingMark: "op-", make: create)
+        }
 
         private func create() async throws -> Verbatim<OperatorToken> {
             switch try cluster.ownedNode() {

@@ -2,6 +2,7 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 import Foundation
+import LocalCheck
 
 /// The `--out` option of a command that makes a token.
 struct SecretOutput: ParsableArguments {
@@ -10,21 +11,31 @@ struct SecretOutput: ParsableArguments {
         completion: .file())
     var out: String?
 
+    @Flag(help: "Replace the file of --out even if it holds something else.")
+    var force: Bool = false
+
     /// Has the token made and writes it. A file that cannot be written is found out before, because a token is shown once.
     ///
     /// The file holds the token alone, also with `--json`.
-    func write<Answer>(asJSON: Bool, _ secret: (Answer) -> String, make: () async throws -> Verbatim<Answer>)
-        async throws
-    {
+    ///
+    /// - Parameter mark: a text that every token of this kind has. Only a file with such a token is replaced.
+    func write<Answer>(
+        asJSON: Bool, _ secret: (Answer) -> String, havingMark mark: String,
+        make: () async throws -> Verbatim<Answer>
+    ) async throws {
         let file = try OutputFile(out, isPrivate: true)
         guard let path = file.path else {
-            let answer: Verbatim<Answer> = try await make()
-            Terminal.output(asJSON ? try answer.json.line : secret(answer.value))
             var status = stat()
-            guard fstat(STDOUT_FILENO, &status) == 0, SecretFile.isExposed(status) else { return }
-            return Terminal.printError(
-                "dmcheck: warning: others can read the file that this secret went to; use --out FILE, or chmod 600 it")
+            if fstat(STDOUT_FILENO, &status) == 0, SecretFile.isExposed(status), fchmod(STDOUT_FILENO, 0o600) != 0 {
+                throw CommandFailure("others can read the file that this secret would go to; give --out FILE")
+            }
+            let answer: Verbatim<Answer> = try await make()
+            return Terminal.output(asJSON ? try answer.json.line : secret(answer.value))
         }
+        let token: OutputContents = .text("token of this kind") {
+            $0.split(whereSeparator: \.isWhitespace).count == 1 && $0.contains(mark)
+        }
+        try await file.requireReplaceable(by: token, option: "--out", force: force)
         try await file.write { write in try await write(Array((secret(make().value) + "\n").utf8)) }
         Terminal.output(
             asJSON ? try JSONValue.object(["file": .string(path)]).line : "written to \(path); keep it private")

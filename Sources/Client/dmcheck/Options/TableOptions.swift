@@ -29,12 +29,13 @@ struct DatasetSource: ParsableArguments {
             help: ArgumentHelp(
                 "Who will write: up to \(CommonLimits.senders) accounts, with commas. Adds canWrite, why, via, followsYou and "
                     + "youFollow.", valueName: "accounts"))
-        var from: String?
+        var from: [String] = []
 
         @Option(
             help: ArgumentHelp(
-                "What to find out: dm, followings, followers; separated by commas.", valueName: "questions"))
-        var ask: String = Question.dm.rawValue
+                "What to find out: dm, followings, followers; separated by commas (default: dm).",
+                valueName: "questions"))
+        var ask: [String] = []
 
         @Flag(help: "Add \(ProfileField.names).")
         var details: Bool = false
@@ -71,8 +72,8 @@ struct DatasetSource: ParsableArguments {
         var limit: Int?
     }
 
-    var from: String? { asking.from }
-    var ask: String { asking.ask }
+    var from: String? { asking.from.commaList }
+    var ask: String { asking.ask.commaList ?? Question.dm.rawValue }
     var details: Bool { asking.details }
     var columns: [String] { reading.columns }
     var idColumn: String? { reading.idColumn }
@@ -152,17 +153,45 @@ extension ReadingChoices {
 /// The option `--only`.
 struct VerdictChoice: ParsableArguments {
     @Option(
+        name: .customLong("only"),
         help: ArgumentHelp(
             "Keep only the rows with these answers: canWrite, or verdicts such as dm,unknown. Add new or left to keep only the accounts that joined or left. "
-                + "Rows that are flagged doNotContact are left out.", valueName: "answers"))
-    var only: String?
+                + "Rows that are flagged doNotContact, doubtful, demo, disputed or unconfirmed are left out, and so are conditional ones that somebody else has checked.",
+            valueName: "answers"))
+    private var lists: [String] = []
 
+    var only: String? { lists.commaList }
     var filter: RowFilter { RowFilter(only: only.flatMap(RowFilter.Answers.init)) }
 
     func validate() throws {
         guard let only, filter.only == nil else { return }
         throw ValidationError("--only takes some of \(RowFilter.Answers.words), with commas; not '\(only)'.")
     }
+}
+
+/// The option `--columns` of a graph.
+struct GraphColumnChoice: ParsableArguments {
+    @Option(
+        name: .customLong("columns"),
+        help: ArgumentHelp(
+            "Your columns that the graph has besides numbers and repeated values, with commas. It never has contactedAt or note.",
+            valueName: "headings"))
+    private var lists: [String] = []
+
+    var headings: [String] { lists.flatMap { $0.split(separator: ",").map(String.init) } }
+}
+
+/// The options of a command that downloads a file.
+struct DownloadOptions: ParsableArguments {
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "The output file; its extension sets the format (default: standard output).", valueName: "file"),
+        completion: .file())
+    var output: String?
+
+    @Flag(help: "Replace the file even if your work in it is lost.")
+    var force: Bool = false
 }
 
 /// A format that the ending of a file's name can choose.
@@ -179,7 +208,7 @@ extension FileFormat {
         if let given, let ofEnding, given.rawValue != ofEnding.rawValue {
             throw ValidationError("--format \(given.rawValue) does not fit the ending of '\(path)'; leave it out.")
         }
-        guard let format = given ?? ofEnding else {
+        guard let format = given ?? ofEnding ?? (OutputFile.isStream(path) ? usual : nil) else {
             let endings: String = allCases.map { ".\($0.rawValue)" }.joined(separator: ", ")
             throw ValidationError("The file of \(option) must end in one of \(endings); not '\(path)'.")
         }

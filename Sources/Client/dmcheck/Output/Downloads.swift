@@ -1,25 +1,33 @@
 import CheckClient
 import CommandIO
+import LocalCheck
 import Node
 
 extension ClusterOptions {
     /// Writes a dataset's table or graph, and says so if answers are missing from it.
     ///
-    /// - Parameter withCounts: asks the node what it has counted in the rows. A node of an earlier release cannot say.
+    /// - Parameters:
+    ///   - withCounts: asks the node what it has counted in the rows. A node of an earlier release cannot say.
+    ///   - contents: says what the call answers with.
     @discardableResult
-    func download(_ call: CheckClient.Call<Done>, of name: String, to file: OutputFile, withCounts: Bool = false)
-        async throws -> (dataset: Dataset, counts: ExportCounts?)
-    {
+    func download(
+        _ call: CheckClient.Call<Done>, of name: String, to options: DownloadOptions, withCounts: Bool = false,
+        contents: @escaping @Sendable (Dataset, ClusterClient) -> OutputContents
+    ) async throws -> (dataset: Dataset, counts: ExportCounts?) {
+        let file = try OutputFile(options.output)
         let (dataset, counts): (Dataset, ExportCounts?) = try await StopSignals.cancelling(
             or: CommandFailure("interrupted; the output is incomplete")
         ) {
             try await connected { client in
                 let dataset: Dataset = try await client.send(.dataset(name))
+                let new: OutputContents = contents(dataset, client)
+                try await file.requireReplaceable(by: new, option: "-o", force: options.force)
                 var counts: ExportCounts?
                 try await file.write { write in
                     if withCounts { counts = try await client.saveCounted(call, with: write) }
                     if counts == nil { try await client.save(call, with: write) }
                 }
+                if case .answers(let source) = new { file.noteWritten(from: source) }
                 return (dataset, counts)
             }
         }
@@ -44,6 +52,7 @@ extension ClusterClient {
                         "the download is incomplete, because the connection went silent; check the network and the "
                             + "node, and try again")
                 }
+                if let slow = error as? SlowReader { throw CommandFailure("the download is incomplete, \(slow)") }
                 try await throwIfDamaged()
                 throw CommandFailure(
                     "the download is incomplete, because the node stopped, the dataset was replaced, or the format "

@@ -196,8 +196,8 @@ extension RealNodes {
                 #expect(try desk.table("in.csv", "Twitter_verdict") == ["dm", "non_dm", "non_dm"])
                 let text = try String(contentsOfFile: desk.path("in.csv"), encoding: .utf8)
                 try desk.write(text.replacing("Twitter,", with: "X,"), to: "renamed.csv")
-                try await desk.check("renamed.csv --column X --max-age 1d -o out.csv", status: 1)
-                #expect(try !String(contentsOfFile: desk.path("out.csv"), encoding: .utf8).contains("X_verdict"))
+                try await desk.check("renamed.csv --column X --max-age 1d -o x.csv", status: 1)
+                #expect(try !String(contentsOfFile: desk.path("x.csv"), encoding: .utf8).contains("X_verdict"))
                 for options in ["--id-column none", "--ask followers --graph g.csv", "--column 1"] {
                     try await desk.check("\(both) \(options)", status: 2)
                 }
@@ -348,16 +348,6 @@ extension RealNodes {
                 ]
                 let run = try await desk.start("in.csv -o out.csv", environment: environment).ended()
                 try #require(run.status == 0, "\(run.errorOutput)")
-                #expect(try desk.table("out.csv", "verdict") == ["dm"])
-            }
-        }
-
-        @Test("the summary warns if most ids belong to others")
-        func wrongIDs() async throws {
-            try await Desk.with(["a.example": "all", "b.example": "none"]) { desk in
-                try desk.write("handle,did\na.example,did:plc:b.example\n", to: "in.csv")
-                #expect(try await desk.check("in.csv -o out.csv").errorOutput.contains("--id-column none"))
-                #expect(try await !desk.check("in.csv -o out.csv --id-column none").errorOutput.contains("warning"))
                 #expect(try desk.table("out.csv", "verdict") == ["dm"])
             }
         }

@@ -168,7 +168,7 @@ extension RealNodes {
             #expect(run.status == 0, "\(line): \(run.errorOutput)")
             let isNotice = line.contains("--json") && run.errorOutput.hasPrefix("dmcheck: created the new service")
             if line.first == "restore" {
-                #expect(run.errorOutput.hasPrefix("dmcheck: warning: users and datasets that were deleted after"))
+                #expect(run.errorOutput.hasPrefix(#"dmcheck: warning: refusals ("do not contact"), contacts"#))
             } else if line.starts(with: ["invite", "create"]) {
                 #expect(
                     ["this machine only", "publicPage=true", "enrollment=invite"].allSatisfy(run.errorOutput.contains))

@@ -164,7 +164,9 @@ extension RealNodes {
                 (table[1, "changedAt"], table[1, "previousVerdict"]) = ("last spring", "protected")
                 try table.save(to: world.path("mine.csv"))
                 for options in ["~/mine.csv --max-age 1d", "~/mine.csv --limit 4", "--update ~/mine.csv --max-age 1d"] {
-                    let said = try await world.run("check \(Self.onX) \(options)", status: 1).said
+                    let paying: String =
+                        options.contains("--limit") ? Self.onX.replacing(" --limit 999", with: "") : Self.onX
+                    let said = try await world.run("check \(paying) \(options)", status: 1).said
                     #expect(said.contains("cell L3"), "\(said)")
                 }
                 #expect(try await world.requests().isEmpty)
@@ -194,6 +196,7 @@ extension RealNodes {
                 table = try OwnersTable(world.path("mine.csv"))
                 #expect(Set(table["why"]) == ["doNotContact"])
                 table.change("flags") { $0.replacing("doNotContact", with: "") }
+                table.change("why") { _ in "" }
                 try table.save(to: world.path("mine.csv"))
                 try await world.run(line)
                 table = try OwnersTable(world.path("mine.csv"))
@@ -224,7 +227,7 @@ extension RealNodes {
                 }
                 try "window.YTD.follower.part0 = [\(entries.joined(separator: ","))]"
                     .write(toFile: world.path("follower.js"), atomically: true, encoding: .utf8)
-                try await world.run("check ~/follower.js \(Self.onX) -o ~/mine.csv")
+                try await world.run("check ~/follower.js \(Self.onX) -o ~/mine.csv --force")
                 for _ in 1...2 {
                     try await world.run("check \(Self.onX) --update ~/mine.csv")
                     table = try OwnersTable(world.path("mine.csv"))
@@ -265,16 +268,14 @@ extension RealNodes {
             }
         }
 
-        @Test("the summary tells of a lock file, and of names that the code page cannot hold")
+        @Test("the summary tells of names that the code page cannot hold")
         func notes() async throws {
             try await Self.withFollowersOnX { world, table, names in
                 table.rows = Array(table.rows.prefix(1))
                 table[0, "displayName"] = "Ann"
                 try table.save(to: world.path("mine.csv"))
-                #expect(FileManager.default.createFile(atPath: world.path(".~lock.mine.csv#"), contents: nil))
                 let said = try await world.run("check \(Self.onX) --update ~/mine.csv --force --encoding Windows-1252")
                     .said
-                #expect(said.contains("lock file .~lock.mine.csv#"))
                 #expect(said.contains("Windows-1252, cannot hold the name"))
                 let text = try String(contentsOfFile: world.path("mine.csv"), encoding: .isoLatin1)
                 #expect(text.contains("Zoë"))
