@@ -81,6 +81,7 @@ const among = people.reduce((sum, { follows }) => sum + follows.length - 1, 0);
 await untilDone(tab);
 await tab.click("#tab-history");
 await tab.shows("#group", /Each check reads the group again/);
+await tab.shows("#checks", /^The last check began on/);
 
 step("the view is counted, is in the address, and is what a download has");
 const teal = open.filter(person => partyOf(person) === "Teal & Co").map(({ name }) => name);

@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
-import { binary, folder, step, untilDone } from "./rig.mjs";
-import { startWorld } from "./world.mjs";
+import { binary, checkLayout, folder, step, untilDone } from "./rig.mjs";
+import { startWorld, texts } from "./world.mjs";
 
-const { base, platform, browser, tab, steer } = await startWorld(3, 40);
+const { base, platform, browser, tab, steer, call } = await startWorld(3, 40);
 const truth = await steer("truth?from=me.example");
 const reachable = isFollower => truth.filter(one => one.isShown && one.isFollower === isFollower && one.canWrite === "yes");
 const followers = reachable(true).map(one => one.accountID);
@@ -68,7 +68,7 @@ await add("followers.csv");
 await checkView(followers.slice(2));
 
 step("in the next list, both are under “Contacted”");
-writeFileSync(`${folder}/guests.csv`, ["Bluesky", written, refused, untouched, stranger].join("\n"));
+writeFileSync(`${folder}/guests.csv`, ["Bluesky", written, refused, untouched, stranger, "ask Ann for it"].join("\n"));
 await tab.go(base);
 await until("the tab goes on checking", () => tab.evaluate("document.body.classList.contains('checking')"));
 await tab.evaluate(`(${delayFirstGrant})()`);
@@ -81,6 +81,46 @@ step("the form's page has ended the lease that it got as it left");
 const [granted, ended] = await tab.evaluate("[sessionStorage.granted, sessionStorage.ended]");
 assert.ok(granted);
 assert.equal(ended, granted);
+
+step("the headline leads to the row that cannot be read");
+await tab.shows("#sentence", /^You can write to 3 of 4\. 1 row has no readable account\.$/);
+await checkLayout(tab, "unreadable");
+await tab.click("#unreadable");
+await tab.shows("#rows tbody", /^ask Ann for it\s+not an account\s*$/);
+
+step("an unknown word in flags refuses “To write”, and its row has no button, until the person is marked");
+rowOf(untouched)[headings.indexOf("flags")] += " refused";
+writeFileSync(`${folder}/typed.csv`, [[...headings, "contactedAt"], ...rows].join("\n"));
+await tab.go(base);
+await add("typed.csv");
+await tab.click("#view-all");
+await checkView(rows.slice(0, 25).map(row => row[headings.indexOf("accountID")]));
+assert.deepEqual(await texts(tab, `[name='write ${untouched}']`), []);
+await tab.click("#view-worklist");
+await tab.shows("#found", /\brow \d+.*refused/i);
+await checkView([]);
+await tab.click("#view-all");
+await tab.click(`[name='doNotContact ${untouched}']`);
+await tab.click("#view-worklist");
+await checkView(followers.slice(3));
+
+step("a file of refusals marks its people, and no view offers them");
+const others = followers.slice(3, 5);
+await call("PUT", "datasets/refusals", `account,accountID,markedAt\n${others.map(id => `${id},${id},2020-01-30T10:00:00Z`).join("\n")}`);
+await tab.go(`${base}/dashboard/datasets/refusals`);
+await untilDone(tab);
+await checkView(others);
+await tab.shows("#views", /^To write 0\s+Contacted 2\s+All 2$/);
+assert.deepEqual(await texts(tab, "[data-does=write]"), []);
+
+step("somebody who has refused is blocked when they are removed");
+await tab.click("#tab-corrections");
+await tab.fill("#person", others[0]);
+await tab.click("#removal button");
+await tab.shows("dialog", /they are blocked too/);
+assert.deepEqual(await texts(tab, "dialog input"), []);
+await tab.click("dialog button");
+await tab.shows("#notice", /is removed and blocked/);
 assert.deepEqual(browser.errors, []);
 
 await browser.close();

@@ -26,7 +26,7 @@ const secret = "s".repeat(43);
 const { invite } = await call("POST", "/v1/invites", { uses: 1, expiresInSeconds: 600, vouch: true });
 await call("PUT", "/v1/clients/7", { screenName: "demo", secret, invite });
 const { leases } = await call("POST", "/v1/leases", { service: "dmcheck-bluesky", waitSeconds: 20 }, `7.${secret}`);
-const results = leases[0].users.map(({ screenName }) => ({ screenName, verdict: "dm", flags: ["demo"] }));
+const results = leases[0].users.map(({ screenName }, place) => ({ screenName, verdict: "dm", flags: place < 2 ? ["demo"] : [] }));
 await call("POST", `/v1/leases/${leases[0].id}/results`, { results }, `7.${secret}`);
 
 step("a glimpse says how far the node is");
@@ -77,7 +77,7 @@ for (const [width, scroll] of [
   await tab.evaluate("release()");
   await tab.shows("#made-up", /made-up answers/);
   await until("the rows are counted by a column", () => tab.evaluate("document.querySelector('#groups').textContent.includes('Town 6')"));
-  await tab.shows("#count-worklist", new RegExp(`^${results.length}$`));
+  await tab.shows("#count-worklist", new RegExp(`^${results.length - 2}$`));
   assert.equal(await tab.evaluate("document.querySelector('#preparing').textContent"), "");
   const after = await tab.evaluate(places);
   assert.equal(after.length, before.length);

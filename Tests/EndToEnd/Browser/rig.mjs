@@ -35,6 +35,7 @@ export function run(name, program, options, variables = {}) {
     DMCHECK_BLUESKY_LINK_URL: `${platform}/go`,
     DMCHECK_X_URL: platform,
     DMCHECK_BLUESKY_RATE: "1000",
+    XDG_DATA_HOME: folder,
     XDG_STATE_HOME: folder,
   };
   children.push(spawn(program, options, { env: { ...process.env, ...own, ...variables }, stdio: ["ignore", log, log] }));

@@ -54,7 +54,7 @@ struct DatasetPages {
         ]
         let about: HTML = dataset.about.isEmpty ? "" : "<p class=\"lead\">\(dataset.about)</p>"
         let head: HTML = """
-            <div id="head">\(progress.sentence)\(Self.senders(of: dataset))\(lastCheck(progress))\(setup.checking)</div>
+            <div id="head">\(progress.headline)\(Self.senders(of: dataset))\(lastCheck(progress))\(setup.checking)</div>
             """
         let sections: [HTML] = [about, head, progress.line, progress.advice, Self.unsaved]
         let buttons: [HTML] = tabs.map(\.button)
@@ -100,7 +100,7 @@ struct DatasetPages {
             [
                 "<a href=\"/dashboard/datasets/\(dataset.name)\">\(dataset.title.isEmpty ? dataset.name : dataset.title)</a>",
                 "\(dataset.accounts)", "\(dataset.shareAnswered)", Self.writable(dataset),
-                dataset.contacted.map { "\($0)" } ?? "–", .time(dataset.recheckedAt ?? dataset.createdAt),
+                dataset.contacted.map { "\($0)" } ?? "–", .time(dataset.lastCheckAt),
             ]
         }
     }
@@ -115,7 +115,7 @@ struct DatasetPages {
     /// What the last check has found about the group, and the button for the next. `answers.js` follows the links.
     private func lastCheck(_ progress: ProgressSections) -> HTML {
         let dataset: Dataset = progress.dataset
-        var news: HTML = "Last check on \(day(dataset.recheckedAt ?? dataset.createdAt))."
+        var news: HTML = "Last check on \(day(dataset.lastCheckAt))."
         if let members = dataset.members, let since = members.since {
             news = """
                 <a href="?flags=new">\(members.new) new</a>, \
@@ -211,7 +211,7 @@ struct DatasetPages {
             <p id="all-follows" class="links">Download all follows: \(downloads(""))</p>
             <p id="own-follows" class="links">Download only these accounts: \(downloads("&within=true", suffix: "-within"))
             <a href="\(path)/graph?format=html" download="\(name)-follows.html">This picture as a web page</a></p>
-            <p class="note">GraphML has all your columns, and the web page those under “Colour by”.</p>\(progress.coverage)
+            <p class="note">Of your own columns, a graph has only those with numbers or with values that repeat.</p>\(progress.coverage)
             """
         let more: HTML =
             progress.dataset.questions.contains("followings")
@@ -235,8 +235,7 @@ struct DatasetPages {
         let options: [HTML] = choices.map {
             "<option value=\"\(String($0))\"\($0 == every ? " selected" : "")>\($1)</option>"
         }
-        let last: HTML =
-            dataset.recheckedAt.map { "The last check began on \(HTML.time($0)) UTC." } ?? "This is the first check."
+        let last: HTML = "The last check began on \(HTML.time(dataset.lastCheckAt)) UTC."
         let next: HTML =
             dataset.nextRecheckAt.map { " The next begins on \(HTML.time($0)) UTC, if dmcheck is running." } ?? ""
         return """

@@ -19,8 +19,16 @@ struct ProgressSections {
     private var path: String { "/v1/datasets/\(dataset.name)" }
     private var accountsOnX: Int { waits.byPlatform[Platform.x.rawValue] ?? 0 }
 
+    /// The answer, and the rows that have none because they cannot be read. `answers.js` follows the link.
+    var headline: HTML {
+        let rows: String = PlainWords.count(dataset.invalid, "row has", "rows have")
+        let unreadable: HTML =
+            dataset.invalid == 0 ? "" : " <a id=\"unreadable\" href=\"?flags=invalid\">\(rows) no readable account.</a>"
+        return "<p id=\"sentence\">\(sentence)\(unreadable)</p>"
+    }
+
     /// The answer in one sentence. Accounts without a verdict are not counted as if they had refused.
-    var sentence: HTML {
+    private var sentence: HTML {
         guard dataset.questions.contains(Question.dm.rawValue) else { return "" }
         // Senders matter only for accounts on Bluesky, so skip this if the dataset has none.
         if let counts = dataset.byCanWrite, accountsOnX < dataset.accounts { return sentence(for: counts) }
@@ -28,13 +36,12 @@ struct ProgressSections {
         // The table shows an unconfirmed answer, with a remark.
         let isUnconfirmed: Bool = waits.waits.contains { $0.reason == DatasetWaits.Reason.unconfirmed.rawValue }
         let answer: String = isUnconfirmed ? "confirmed answer" : "answer"
-        guard known > 0 else { return "<p id=\"sentence\">No account has its \(answer) yet.</p>" }
+        guard known > 0 else { return "No account has its \(answer) yet." }
         let rest: HTML =
             known < dataset.accounts
             ? " <span>\(PlainWords.count(dataset.accounts - known, "more has", "more have")) no \(answer) yet.</span>"
             : ""
-        return
-            "<p id=\"sentence\"><b>\(open) of \(known)</b> accept\(open == 1 ? "s" : "") messages from anybody.\(rest)</p>"
+        return "<b>\(open) of \(known)</b> accept\(open == 1 ? "s" : "") messages from anybody.\(rest)"
     }
 
     private func sentence(for counts: Dataset.ByCanWrite) -> HTML {
@@ -45,9 +52,9 @@ struct ProgressSections {
             accountsOnX == 0
             ? ""
             : " <span>\(PlainWords.count(accountsOnX, "more is", "more are")) on X, with the answer for a stranger.</span>"
-        guard known > 0 else { return "<p id=\"sentence\">Whom you can write to is not known\(yet).\(onX)</p>" }
+        guard known > 0 else { return "Whom you can write to is not known\(yet).\(onX)" }
         let rest: HTML = unknown > 0 ? " <span>For \(unknown) more it is not known\(yet).</span>" : ""
-        return "<p id=\"sentence\">You can write to <b>\(counts.yes) of \(known)</b>.\(rest)\(onX)</p>"
+        return "You can write to <b>\(counts.yes) of \(known)</b>.\(rest)\(onX)"
     }
 
     /// One line, while work runs. The page's scripts read its attributes, so it is also there when it is hidden.
@@ -57,7 +64,7 @@ struct ProgressSections {
         data-follows="\(String(dataset.coverage?.read ?? 0))" data-questions="\(dataset.questions.joined(separator: " "))" \
         data-senders="\(dataset.from?.joined(separator: " ") ?? "")" \
         data-group-read="\(dataset.sourceReadAt.map { Timestamp($0).text } ?? "")" \
-        data-checked="\(Timestamp(dataset.recheckedAt ?? dataset.createdAt).text)"\(dataset.waiting > 0 ? "" : " hidden")>\
+        data-checked="\(Timestamp(dataset.lastCheckAt).text)"\(dataset.waiting > 0 ? "" : " hidden")>\
         \(figures)</section>
         """
     }
@@ -131,13 +138,12 @@ struct ProgressSections {
         }
     }
 
-    /// Remarks on the rows that this check has not looked up: reused answers, invalid rows and blocked accounts.
+    /// Remarks on the rows that this check has not looked up: reused answers and blocked accounts.
     var remarks: String {
         let notes: [String?] = [
             dataset.oldestReusedAt.map {
                 "Answers from earlier checks: \(HTML.number(dataset.reused ?? 0)). The oldest is from \(Timestamp($0).text.prefix(10))."
             },
-            dataset.invalid > 0 ? "Rows without an account: \(HTML.number(dataset.invalid))." : nil,
             dataset.blocked > 0 ? "Rows left out as blocked: \(HTML.number(dataset.blocked))." : nil,
         ]
         return notes.compactMap(\.self).joined(separator: " ")
@@ -235,13 +241,8 @@ struct ProgressSections {
                 id, "\(who) for the node, which repeats a new volunteer's first look-ups. You need not do anything.")
         }
 
-        var sentences: [String] = ["\(who) for a second volunteer to confirm an answer. The table shows it meanwhile."]
+        var sentences: [String] = ["\(who) for a second volunteer to confirm an answer. “All” shows it meanwhile."]
         if let warning = wait.text { sentences.append("The node \(warning).") }
-        if wait.platform == Platform.x.rawValue {
-            sentences.append(
-                "X answers only for the account that checks: if people follow that account, or it is verified, others "
-                    + "may still be refused.")
-        }
         guard let client = wait.client else { return Self.advice(id, sentences.joined(separator: " "), tab) }
 
         let name: String = volunteers?.items.first { $0.id == client }?.name ?? "volunteer \(client)"
@@ -327,6 +328,9 @@ extension Dataset {
 
     /// With senders, an account is not done without its ties, which the counts by question leave out.
     fileprivate var whole: QuestionProgress { .with { ($0.done, $0.failed, $0.waiting) = (done, failed, waiting) } }
+
+    /// A corrected file begins a check too.
+    var lastCheckAt: Date { recheckedAt ?? createdAt }
 
     /// `nil` if the dataset has no source.
     var groupsInWords: String? { source.map { _ in (sources?.count ?? 1) > 1 ? "the groups" : "the group" } }

@@ -41,7 +41,7 @@ const actions = {
   async recheck(send) {
     tell(`${number((await send({})).requeued)} answers wait for a new check.`, "done");
   },
-  async delete(send, title, path) {
+  async delete(_, title, path) {
     const { contacted = 0, notes = 0 } = await call("GET", path);
     const ticks =
       `${counted(contacted, "contact")} and ${counted(notes, "note")} will be forgotten.` +
@@ -52,8 +52,14 @@ const actions = {
       {},
       `${rows} What is known about the accounts stays, and so does “do not contact” for those that were found.`,
     );
-    if (!(await (contacted + notes > 0 ? ask(ticks, "Delete", stays) : ask(stays.textContent, "Delete")))) return;
-    await leaveAfter(send, "/");
+    const hasRecords = contacted + notes > 0;
+    if (!(await (hasRecords ? ask(ticks, "Delete", stays) : ask(stays.textContent, "Delete")))) return;
+    const erase = (/** @type {boolean} */ isForced) => leaveAfter(() => call("DELETE", `${path}?force=${isForced}`), "/");
+    await erase(hasRecords).catch(async error => {
+      // The node also counts the records of rows that have no id yet. What follows the semicolon is for the command line.
+      if (hasRecords || error.status !== 409) throw error;
+      if (await ask(`Nothing is deleted yet, because ${error.message.split("; keep it")[0]}.`, "Delete anyway")) await erase(true);
+    });
   },
 };
 

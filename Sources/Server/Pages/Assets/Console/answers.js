@@ -1,7 +1,7 @@
 // A dataset's answer table, with its filters and counts. The page's address holds the view, and the node does the work.
 
 import { withoutAnchor } from "./anchor.js";
-import { call, find, input, messageOf, part, queryText } from "./api.js";
+import { call, find, input, messageOf, Problem, part, queryText } from "./api.js";
 import { element, number } from "./common.js";
 import { keepFocusInSight } from "./live.js";
 import { showMadeUpRows } from "./madeup.js";
@@ -18,7 +18,6 @@ import { canWriteWords, counted, verdictWords } from "./words.js";
  *   byContact?: Record<string, number> }} View
  */
 
-const unsettledFlags = ["unconfirmed", "disputed", "conditional"];
 const pageRows = 25;
 const typingSeconds = 0.25;
 // The node needs more than a moment to go through so many rows, so the first ones are shown meanwhile.
@@ -28,7 +27,17 @@ const filters = ["only", "flags", "changed", "q", "cells", "via", "leftSince", "
 const views = ["worklist", "contacted"];
 // Between two counts for a colleague's ticks, the page rests so many times as long as the last one took.
 const restFactor = 10;
-const leftOutWords = { contacted: "contacted", contactedElsewhere: "contacted in other datasets", doNotContact: "with “do not contact”" };
+const leftOutWords = {
+  contacted: "contacted",
+  contactedElsewhere: "contacted in other datasets",
+  doNotContact: "with “do not contact”",
+  unconfirmed: "not confirmed yet",
+  disputed: "on which volunteers disagree",
+  demo: "with a made-up answer",
+  doubtful: "that may name somebody else",
+  conditional: "that may accept only the account that checked",
+  repeated: "with the account of an earlier row",
+};
 
 /** The added columns by which the menu "Answer" filters a dataset with senders. */
 const senderColumns = ["canWrite", "why"];
@@ -238,7 +247,10 @@ class AnswerTable {
     const askedAt = performance.now();
     const reading = call("GET", `${this.#path}/view?${queryText(query)}`, { signal }).finally(() => this.#readings--);
     /** @type {View} */
-    const view = await whilePreparing(this.#path, reading);
+    const view = await whilePreparing(this.#path, reading).catch(error => {
+      if (error instanceof Problem && error.status === 409) this.#showNothing(askedAt);
+      throw error;
+    });
     const isWorkedOn = this.#asked === 0 && this.#showsTicked && this.#checkOfRows === part("state").dataset.checked;
     const keepsRows = onlyCounts || isWorkedOn;
     // Nobody has asked for other rows, so they wait until the note is written.
@@ -271,7 +283,15 @@ class AnswerTable {
     await this.#read(keepsRows);
   }
 
-  /** The downloads of a filtered view, which must not be taken for the whole table. @param {View} view @param {boolean} isFiltered @returns {void} */
+  /** The rows of the view before must not pass for a view that the node refuses. @param {number} askedAt @returns {void} */
+  #showNothing(askedAt) {
+    this.#showRows({ headings: [], accountColumn: "", added: {}, rows: [] }, askedAt);
+    this.#showDownloads({ matching: 0 }, true);
+    part(`count-${this.#chosenView}`).textContent = "";
+    for (const id of ["earlier", "later"]) part(id).ariaDisabled = "true";
+  }
+
+  /** The downloads of a filtered view, which must not be taken for the whole table. @param {Pick<View, "matching">} view @param {boolean} isFiltered @returns {void} */
   #showDownloads({ matching }, isFiltered) {
     for (const [format, label] of Object.entries({ xlsx: "Excel", csv: "CSV" })) {
       const link = part("answers").querySelector(`[data-format=${format}]`);
@@ -284,7 +304,7 @@ class AnswerTable {
   }
 
   /** @param {View} view @param {boolean} isFiltered @returns {string} */
-  #summary({ offset, matching, total, rows, flags, leftOut = {}, outdatedSince }, isFiltered) {
+  #summary({ offset, matching, total, rows, leftOut = {}, outdatedSince }, isFiltered) {
     const range = rows.length > 0 ? `These are ${number(offset + 1)} to ${number(offset + rows.length)}.` : "They are on earlier pages.";
     const all = counted(total, "row");
     const omitted = Object.entries(leftOutWords).flatMap(([kind, words]) => (leftOut[kind] ? `${number(leftOut[kind])} ${words}` : []));
@@ -293,9 +313,6 @@ class AnswerTable {
       (matching > pageRows || offset > 0) && !this.#showsTicked ? range : "",
       matching === 0 && part("state").dataset.waiting !== "0" ? "Some answers are still to come." : "",
       omitted.length > 0 ? `Left out: ${omitted.join(", ")}.` : "",
-      ...unsettledFlags.map(flag =>
-        flags[flag] ? `${counted(flags[flag], "row")} with “${flagWords[flag]}”, counted like the others.` : "",
-      ),
       outdatedSince ? `Counted and sorted at ${new Date(outdatedSince).toLocaleTimeString()}; each row shows its latest answer.` : "",
     ];
     return sentences.filter(Boolean).join(" ");
@@ -440,9 +457,9 @@ export function enableAnswers(section) {
   for (const name of [...views, "all"]) input(`view-${name}`).addEventListener("click", () => table.change(parametersOf(name)));
   part("filter").addEventListener("submit", event => event.preventDefault());
   part("clear").addEventListener("click", () => table.showOnly());
-  part("last-check").addEventListener("click", event => {
-    const link = event.target instanceof Element ? event.target.closest("a") : null;
-    if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  part("head").addEventListener("click", event => {
+    const link = event.target instanceof Element ? event.target.closest("a[href^='?']") : null;
+    if (!(link instanceof HTMLAnchorElement) || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
     part("tab-people").click();
     table.showOnly({ ...parametersOf("all"), ...Object.fromEntries(new URL(link.href).searchParams) });

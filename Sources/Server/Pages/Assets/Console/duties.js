@@ -1,6 +1,6 @@
 // Removing a person, downloading a backup, and adding an organiser.
 
-import { ask, call, idInPath, input, on, part, reveal, tell } from "./api.js";
+import { ask, call, input, on, part, reveal, tell } from "./api.js";
 import { makeBackup } from "./backup.js";
 import { element, number } from "./common.js";
 import { refresh } from "./live.js";
@@ -12,12 +12,6 @@ function nameIn(typed) {
     /^(?:https?:\/\/)?(?:(?:www\.)?bsky\.app\/profile|(?:\w+\.)?(?:x|twitter)\.com(\/i\/user)?)\/([^/?#]+)\/?(?:[?#].*)?$/i.exec(typed);
   const name = (profile?.[2] ?? typed).replace(/^@/, "");
   return name.startsWith("did:") || profile?.[1] ? `id:${name}` : name;
-}
-
-/** A cluster with nodes of an earlier release has no marks, and answers 409. @param {import("./api.js").Problem} error @returns {object} */
-function nothingBeforeUpgrade(error) {
-  if (error.status !== 409) throw error;
-  return {};
 }
 
 /** @param {HTMLElement} form @returns {void} */
@@ -34,20 +28,19 @@ export function enableRemoval(form) {
       owner.accountID ? `, with the id ${owner.accountID}` : ", who has not been looked up yet",
       owner.lastSeenAt ? `, last seen under this name on ${owner.lastSeenAt.slice(0, 10)}` : "",
     ];
-    const contacts = owner.accountID ? await call("GET", `/v1/contacts/${idInPath(owner.accountID)}`).catch(nothingBeforeUpgrade) : {};
-    const mark = "Their “do not contact” is erased too, so “dmcheck check” will offer them again. To keep it, do not remove them.";
     const block = element("input", { type: "checkbox", checked: true });
     const isAgreed = await ask(
       "This erases the person's rows in all datasets, their answers and their follows, for good. Earlier downloads and backups still have them.",
       "Remove",
       element("p", {}, "It is ", profileLink(shown, shown, owner.accountID), `${facts.join("")}.`),
-      ...(contacts.doNotContact ? [element("p", {}, element("b", {}, mark))] : []),
-      element("label", { className: "check" }, block, "Keep them out of later lists too"),
+      owner.doNotContact
+        ? element("p", {}, "Because of their “do not contact”, they are blocked too: later lists leave them out.")
+        : element("label", { className: "check" }, block, "Keep them out of later lists too"),
     );
     if (!isAgreed) return;
     await call("DELETE", `${path}?block=${block.checked}`);
     input("person").value = "";
-    tell(`${shown} is removed.`, "done");
+    tell(`${shown} is removed${block.checked ? " and blocked" : ""}.`, "done");
     document.dispatchEvent(new Event("removed"));
     await refresh();
   });

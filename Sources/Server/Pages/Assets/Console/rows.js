@@ -102,20 +102,31 @@ function inWords(kind, text) {
   return /^\d+$/.test(text) ? number(Number(text)) : text;
 }
 
-/** @param {Row} row @param {string} written The owner's cell. @param {HTMLElement[]} answer Follows the name. @returns {(Node | string)[]} */
-function accountCell({ account, added: { accountID, currentName = "", displayName, bio, flags = "" } }, written, answer) {
+/**
+ * Whether the person has refused, or may have: a word in `flags` that dmcheck never writes can be the owner's way of saying so.
+ * @param {Row} row @param {Ticks} ticks @returns {boolean}
+ */
+function mayHaveRefused({ added: { accountID = "", flags = "" } }, ticks) {
+  return ticks.isTicked(accountID, "doNotContact") || flags.split(" ").some(word => word && !Object.hasOwn(flagWords, word));
+}
+
+/** @param {Row} row @param {string} written The owner's cell. @param {HTMLElement[]} answer Follows the name. @param {Ticks} ticks @returns {(Node | string)[]} */
+function accountCell(row, written, answer, ticks) {
+  const { account } = row;
+  const { accountID = "", currentName = "", displayName, bio, flags = "" } = row.added;
   if (!account) return [element("bdi", {}, written), " ", ...answer];
   const hasOtherName = currentName && (flags.split(" ").includes("renamed") || !written.toLowerCase().includes(currentName));
   const link = profileLink("", account, accountID);
   link.append(...handle(written || account));
+  // Bluesky has no such address. The profile has the button there.
+  const hasConversation = /^\d+$/.test(accountID) && !mayHaveRefused(row, ticks);
   return [
     link,
     ...(hasOtherName ? [element("small", { className: "now" }, "now ", ...handle(currentName))] : []),
     ...line(displayName, "name"),
     ...answer,
     ...line(bio, "bio"),
-    // Bluesky has no such address. The profile has the button there.
-    ...(/^\d+$/.test(accountID ?? "") ? [outsideLink("New conversation", `https://x.com/messages/compose?recipient_id=${accountID}`)] : []),
+    ...(hasConversation ? [outsideLink("New conversation", `https://x.com/messages/compose?recipient_id=${accountID}`)] : []),
   ];
 }
 
@@ -198,7 +209,9 @@ export function mainColumns(table, rows, ticks, notes, isWorkList) {
       row.added.accountID ? cell(row.added.accountID, row.account ?? "", row) : line(heading && row.cells.get(heading)),
     );
   const contactColumns = [
-    contactColumn("write", "Message", undefined, (id, account, row) => ticks.writeCell(id, account, mayAccept(row))),
+    contactColumn("write", "Message", undefined, (id, account, row) =>
+      ticks.writeCell(id, account, mayAccept(row) && !mayHaveRefused(row, ticks)),
+    ),
     contactColumn("contacted", "Contacted", added.contactedAt, (id, account) => ticks.tickCell(id, account)),
     contactColumn("own-note", "Note", added.note, (id, account) => notes.noteCell(id, account)),
     contactColumn("never", "Do not contact", undefined, (id, account) => ticks.markCell(id, account)),
@@ -209,7 +222,7 @@ export function mainColumns(table, rows, ticks, notes, isWorkList) {
   const answer = column("answer", added.verdict ? "Answer" : "Remarks", added.canWrite ?? added.verdict ?? added.flags, answerOf);
   return [
     column("account", labelOf(table, accountColumn), accountColumn, row =>
-      accountCell(row, row.cells.get(accountColumn) ?? "", reasonOf(row)),
+      accountCell(row, row.cells.get(accountColumn) ?? "", reasonOf(row), ticks),
     ),
     ...(!isWorkList && (added.verdict || rows.some(remarks)) ? [answer] : []),
     ...(rows.some(row => row.added.accountID || row.added.contactedAt || row.added.note) ? contactColumns : []),
