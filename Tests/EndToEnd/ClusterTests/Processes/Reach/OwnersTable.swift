@@ -1,5 +1,6 @@
 import Foundation
 import TestSupport
+import Testing
 
 /// An answer table in a CSV file, as its owner's programs read, edit and save it. No cell has a comma or a line break.
 struct OwnersTable {
@@ -7,8 +8,11 @@ struct OwnersTable {
     var rows: [[String]]
     var separator = ","
 
-    init(_ path: String) throws {
-        let lines = try String(contentsOfFile: path, encoding: .utf8).split(whereSeparator: \.isNewline)
+    init(_ path: String) throws { try self.init(text: String(contentsOfFile: path, encoding: .utf8)) }
+
+    init(text: String) throws {
+        let lines = text.split(whereSeparator: \.isNewline)
+        try #require(!lines.isEmpty, "a table needs headings")
         let separator: Character = lines[0].contains(";") ? ";" : ","
         let cells = lines.map { $0.split(separator: separator, omittingEmptySubsequences: false).map(String.init) }
         (headings, rows, self.separator) = (cells[0], Array(cells.dropFirst()), String(separator))

@@ -70,15 +70,22 @@ struct RandomWorld {
         try (lines.joined(separator: "\n") + "\n").write(toFile: path("people.csv"), atomically: true, encoding: .utf8)
     }
 
-    /// `~/` is the folder.
-    func start(_ line: String) throws -> CommandRun.Started {
+    /// What makes a command ask the stand-in.
+    var environment: [String: String] {
         let base = "http://127.0.0.1:\(port)"
-        let environment = [
+        return [
             "DMCHECK_BLUESKY_URL": base, "DMCHECK_X_URL": base, "DMCHECK_BLUESKY_LINK_URL": base,
             "DMCHECK_BLUESKY_RATE": "1000", "XDG_STATE_HOME": path("state"),
         ]
-        let words = line.split(separator: " ").map { String($0).replacing("~/", with: folder + "/") }
-        return try CommandRun.Started(words, scratch: folder, environment: environment.merging(cluster) { $1 })
+    }
+
+    /// `~/` is the folder.
+    func words(of line: String) -> [String] {
+        line.split(separator: " ").map { String($0).replacing("~/", with: folder + "/") }
+    }
+
+    func start(_ line: String) throws -> CommandRun.Started {
+        try CommandRun.Started(words(of: line), scratch: folder, environment: environment.merging(cluster) { $1 })
     }
 
     /// The JSON lines on standard output, and what else the command has said.
