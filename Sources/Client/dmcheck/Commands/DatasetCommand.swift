@@ -296,7 +296,7 @@ struct DatasetCommand: AsyncParsableCommand {
             let done: String = "erased the dataset \(name)"
             do {
                 try await cluster.perform(.deleteDataset(name, force: force), done)
-            } catch ClientError.refused(let problem) where problem.detail?.contains("--force") == true {
+            } catch ClientError.refused(let problem) where problem.field == "force" {
                 let detail: String = problem.detail ?? ""
                 guard isatty(STDIN_FILENO) == 1, Terminal.isWatched else { throw WrongUsage(detail) }
                 guard Terminal.agrees(to: "\(detail.prefix { $0 != ";" }). Delete it?") else {

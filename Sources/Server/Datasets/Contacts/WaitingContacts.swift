@@ -104,9 +104,9 @@ extension DatasetAccess {
             where: \.isMarked)
     }
 
-    /// Refuses the deletion of a dataset that would take records with it.
-    package func requireNoRecords(in record: DatasetRecord) async throws {
-        guard record.hasNotes || record.hasFiledContacts else { return }
+    /// The records that the deletion of this dataset would take with it, such as "3 contacts".
+    package func recordsLost(with record: DatasetRecord) async throws -> [String] {
+        guard record.hasNotes || record.hasFiledContacts else { return [] }
         func losses() async throws -> [String] {
             let tally: DatasetTally =
                 try await run(QueryCall.tallies(of: [record.id]), patiently: false).first ?? DatasetTally()
@@ -115,15 +115,10 @@ extension DatasetAccess {
             ]
             return counts.filter { $0.0 > 0 }.map { Wording.count($0, $1) }
         }
-        var lost: [String] = try await losses()
-        if lost.isEmpty {
-            // A contact on its way to the catalog is counted nowhere.
-            try await waitForFiledContacts()
-            lost = try await losses()
-        }
-        guard !lost.isEmpty else { return }
-        throw Refusal.conflict(
-            "the dataset \(record.name) has \(lost.joinedWithAnd), which would be lost, so other datasets could offer "
-                + "these people again; keep it, or delete it with --force (force=true)")
+        let lost: [String] = try await losses()
+        guard lost.isEmpty else { return lost }
+        // A contact on its way to the catalog is counted nowhere.
+        try await waitForFiledContacts()
+        return try await losses()
     }
 }

@@ -73,9 +73,7 @@ extension Endpoints {
                 return .with { ($0.requeued, $0.running, $0.unsuitable) = (sum.requeued, sum.running, []) }
             }.withOptionalBody,
             Route(DeleteDataset.self) { operation, call in
-                if !operation.force {
-                    try await access(call).requireNoRecords(in: access(call).record(named: operation.name))
-                }
+                if !operation.force { try await requireNoRecords(in: operation.name, call) }
                 try await access(call).remove(operation.name)
                 return Done()
             },
@@ -83,6 +81,16 @@ extension Endpoints {
     }
 
     func access(_ call: Call) -> DatasetAccess { environment.datasets(for: call.caller, stale: call.stale) }
+
+    private func requireNoRecords(in name: String, _ call: Call) async throws {
+        let lost: [String] = try await access(call).recordsLost(with: access(call).record(named: name))
+        guard !lost.isEmpty else { return }
+        throw HTTPProblem(
+            slug: .conflict,
+            detail: "the dataset \(name) has \(lost.joinedWithAnd), which would be lost, so other datasets could offer "
+                + "these people again; keep it, or delete it with --force (force=true)",
+            field: "force")
+    }
 
     private func add(_ operation: AddDataset, _ call: Call) async throws -> Answer {
         guard let name = DatasetName(operation.name) else {

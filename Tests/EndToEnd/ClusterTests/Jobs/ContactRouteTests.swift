@@ -106,7 +106,7 @@ struct ContactRouteTests {
             let table = try await office.table("own")
             let file = try await office.call(.GET, "datasets/own/export?format=\(format)").text
             let refusal = try await office.node.api.operate(.DELETE, "/v1/datasets/own")
-            #expect(refusal.status == 409)
+            #expect(refusal.status == 409 && refusal.json["field"] == "force")
             #expect(refusal.text.contains("has 1 contact and 1 note"))
             try await office.call(.DELETE, "datasets/own?force=true")
             try await office.call(.DELETE, "do-not-contact/did:plc:person1")
