@@ -13,11 +13,13 @@ package struct GraphColumns: Sendable {
         /// `nil` for an empty column.
         private(set) var kind: GraphWriter.Kind?
         private var hasNumber: Bool = false, hasText: Bool = false
+        private(set) var hasMailAddress: Bool = false
 
         mutating func add(_ value: String) {
             counts?[value, default: 0] += 1
             if counts?.count ?? 0 > Self.mostValues || value.count > Self.longestValue { counts = nil }
             guard !value.isEmpty else { return }
+            if value.utf8.dropFirst().contains(UInt8(ascii: "@")) { hasMailAddress = true }
             let own: GraphWriter.Kind = GraphWriter.Kind(of: value)
             kind = max(kind ?? .integer, own)
             if own != .text { hasNumber = true } else if !value.answerText.isEmpty { hasText = true }
@@ -32,9 +34,11 @@ package struct GraphColumns: Sendable {
         }
     }
 
-    /// A phone number is made of digits, but is as personal as an address.
-    private static let phoneWords: Set<Substring> = [
-        "phone", "telephone", "tel", "telefon", "mobile", "cell", "fax", "whatsapp", "signal",
+    /// Words that make a heading personal, also if its values repeat or are made of digits.
+    private static let personalWords: Set<Substring> = [
+        "phone", "telephone", "tel", "telefon", "mobile", "handy", "cell", "fax", "whatsapp", "signal", "address",
+        "note",
+        "notes", "comment", "comments", "remark", "remarks", "reply", "contact", "contacted",
     ]
 
     /// The columns that the graph has whatever is in them.
@@ -68,7 +72,9 @@ package struct GraphColumns: Sendable {
     /// - Parameter takingNumbers: `false` for the picture, which can only colour by a value.
     func shows(_ column: Int, with tally: Tally, takingNumbers: Bool) -> Bool {
         guard candidates.contains(column) else { return named.contains(column) }
-        let isPhone: Bool = headings[column].headingWords.contains(where: Self.phoneWords.contains)
-        return tally.repeats || takingNumbers && tally.hasOnlyNumbers && !isPhone
+        if tally.hasMailAddress || headings[column].headingWords.contains(where: Self.personalWords.contains) {
+            return false
+        }
+        return tally.repeats || takingNumbers && tally.hasOnlyNumbers
     }
 }

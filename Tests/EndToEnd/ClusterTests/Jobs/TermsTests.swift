@@ -364,6 +364,12 @@ struct TermsTests {
                 let refused = try await office.node.api.operate(.GET, "/v1/datasets/people/graph?columns=\(column)")
                 #expect(refused.status == 409)
             }
+            let shared: [String] = (1...5).map {
+                "h\($0).example," + ($0 == 1 ? "ed@example.org,in hospital" : "desk@example.org,no reply")
+            }
+            try await office.add("shared", shared, header: "handle,inbox,Notes")
+            let graph: String = try await office.call(.GET, "datasets/shared/graph").text
+            #expect(graph.contains("h1.example") && !graph.contains("ed@") && !graph.contains("hospital"))
         }
     }
 }
