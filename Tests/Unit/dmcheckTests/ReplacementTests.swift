@@ -47,6 +47,8 @@ final class ReplacementTests {
             (export.replacing("desk", with: "reply"), #"the column "reply""#),
             (export + "cy.example\n", "1 row of your own (row 4)"), ("Our list\n\n" + export, "above its first row"),
             ("handle,desk\nann.example,health\n", "no answer table"), ("remember the milk\n", "answer table"),
+            (export.replacing("handle,desk", with: "Account,Bio"), #"the column "Bio""#),
+            (export.replacing("handle", with: "account").replacing("bo.", with: "di."), "1 row of your own"),
             ("PK\u{3}\u{4}damaged", "cannot be read"),
             (
                 #"{"handle":"ann.example","accountID":"","currentName":"","checkedAt":"","flags":"doNotContact"}"#,
@@ -86,6 +88,11 @@ final class ReplacementTests {
         #expect(try await refusal(of: .answers(source(corrected))) == "")
         #expect(try await refusal(of: .answers(source(corrected, named: "b"))).contains("1 note"))
         #expect(try await refusal(of: .answers(source())).contains("1 note"))
+        try save(Self.export)
+        try OutputFile(path).noteWritten(from: source())
+        let withoutEmptyColumns: String = Self.export.replacing(",contactedAt,note", with: "").replacing(
+            ",,\n", with: "\n")
+        #expect(try await refusal(of: .answers(source(withoutEmptyColumns, named: "b"))) == "")
         try save(noted.replacing("call her", with: "call her twice"))
         #expect(try await refusal(of: .answers(source(noted))).contains("1 note"))
     }

@@ -105,25 +105,15 @@ struct TypedWork {
         in rows: [TableRow], of layout: TableLayout, isSource: Bool, _ take: (Int, Item, TableRow?) -> Void
     ) {
         let records = RecordColumns(of: layout)
-        let names: [String] = TableWriter.keys(for: layout.headings).map {
-            $0.foldedHeading.replacing(AnswerColumn.prefix, with: "")
+        let columns = OwnColumns(of: layout, isSource: isSource)
+        let names: [String] = columns.names
+        func giveColumn(_ column: Int) {
+            if !layout.headings[column].isEmpty {
+                take(names[column].hashValue, Item(kind: .column, column: Int16(column)), nil)
+            }
         }
-        // A check gives this heading to the members of a group, and to typed names.
-        let isOwnList: Bool = isSource || names[layout.accountColumn] != SourceFile.accountHeading
-        let ofPages: [AnswerColumn] = isOwnList ? [] : [.displayName, .bio, .groups]
-        // The answers for another column of accounts have its heading as their prefix.
-        let stem: String = "_" + AnswerColumn.checkedAt.rawValue.lowercased()
-        let prefixes: [String] = names.filter { $0.hasSuffix(stem) }.map { "\($0.dropLast(stem.count))_" }
-        let written: Set<String> = Set(
-            ofPages.map { $0.rawValue.lowercased() }
-                + prefixes.flatMap { prefix in AnswerColumn.allCases.map { prefix + $0.rawValue.lowercased() } })
-        let own: [Int] = names.indices.filter { $0 != layout.accountColumn && !written.contains(names[$0]) }
-        let otherFlags: [Int] = layout.columnsWithMarks.filter {
-            written.contains(names[$0]) && AnswerColumn.flags.isNamed(by: names[$0])
-        }
-        for column in own where !layout.headings[column].isEmpty {
-            take(names[column].hashValue, Item(kind: .column, column: Int16(column)), nil)
-        }
+        // An empty column is her work only if she may have added it to this table.
+        if isSource || isEdited { columns.own.forEach(giveColumn) }
         for row in rows {
             let account: String = (row.formerName ?? row.user?.screenName)?.folded ?? row.invalid?.value ?? ""
             func give(_ kind: Kind, _ text: String = "", in column: Int? = nil) {
@@ -138,9 +128,10 @@ struct TypedWork {
             if row.lasting.marks.contains(.contactedElsewhere) || isSource && records.contact(in: row) != .no {
                 give(.contact)
             }
-            for column in own {
+            for column in columns.own {
                 let text: String = row.text(in: column).answerText
                 guard !text.isEmpty else { continue }
+                if !isSource, !isEdited { giveColumn(column) }
                 if records.contacts.contains(column) {
                     // A dataset writes a date in its own way.
                     let tick: Tick = row.tick(in: column)
@@ -154,9 +145,11 @@ struct TypedWork {
                 }
             }
             guard !isRepeated else { continue }
-            let others: [String] = otherFlags.flatMap { row.text(in: $0).split(separator: " ").map(String.init) }
+            let others: [String] = columns.otherFlags.flatMap {
+                row.text(in: $0).split(separator: " ").map(String.init)
+            }
             for word in row.lasting.words + others where AnswerFlag(rawValue: word) == nil { give(.word, word) }
-            if isEdited, isOwnList || row.isTypedIn || row.earlierFlags.contains(.added) { give(.row) }
+            if isEdited, !columns.isOfGroup || row.isTypedIn || row.earlierFlags.contains(.added) { give(.row) }
         }
     }
 }
