@@ -8,11 +8,32 @@ struct RecordColumnsTests {
         try await Table(text).rows.map { $0.lasting.marks.contains(.doNotContact) }
     }
 
+    private static func withReach(_ cells: String) -> String {
+        "handle,accountID,currentName,verdict,canWrite,why,via,followsYou,youFollow,checkedAt,flags\n"
+            + "a.example,did:plc:a,a.example,dm,\(cells),me.example,no,no,2020-01-01T00:00:00Z,"
+    }
+
+    @Test(
+        "what she has typed over why or canWrite stays, and may be a refusal",
+        arguments: [
+            ("yes,open", []), ("no,closed", []), ("yes,asked to stop", ["asked", "to", "stop"]),
+            ("no,open", ["canWrite=no"]),
+        ] as [(String, [String])])
+    func typedOver(cells: String, words: [String]) async throws {
+        let row = try #require(try await Table(Self.withReach(cells)).rows.first)
+        #expect(row.lasting.words == words && row.unknownFlag == words.first)
+    }
+
     @Test(
         "a column doNotContact is the mark, by the rule for cells of contactedAt",
-        arguments: ["doNotContact", "Do Not Contact", "DO-NOT-CONTACT", "do_not_contact", "dmcheck_doNotContact"])
+        arguments: [
+            "doNotContact", "Do Not Contact", "DO-NOT-CONTACT", "do_not_contact", "dmcheck_doNotContact",
+            "Do not contact?", "Don’t contact (GDPR)",
+        ])
     func column(heading: String) async throws {
-        let cells = ["TRUE", "x", "2026-01-02", "asked twice", "", "No", "FALSE", "FALSCH", "0", "-", "NA"]
+        let cells = [
+            "TRUE", "x", "2026-01-02", "asked twice", "", "No", "FALSE", "FALSCH", "0", "-", "NA", "N", "nein",
+        ]
         let rows = cells.enumerated().map { "a\($0).example,\($1)\n" }.joined()
         #expect(try await Self.marks("handle,\(heading)\n\(rows)") == cells.indices.map { $0 < 4 })
     }
@@ -22,6 +43,7 @@ struct RecordColumnsTests {
         arguments: [
             "handle,why\na.example,Do not contact",
             "handle,accountID,verdict,canWrite,why,flags\na.example,did:plc:a,dm,no,doNotContact,",
+            withReach("doNotContact,open"),
         ])
     func reason(text: String) async throws {
         #expect(try await Self.marks(text) == [true])
@@ -53,7 +75,8 @@ struct RecordColumnsTests {
         "an unknown word in flags is reported, unless its row is marked",
         arguments: [
             ("flags", "renamed refused", "refused"), ("flags", "doNotContact vip", nil), ("flags", "NA", nil),
-            ("Flags", "stop", "stop"), ("feature_flags", "beta", nil),
+            ("Flags", "stop", "stop"), ("feature_flags", "beta", nil), ("Refused", "x", "Refused"),
+            ("Opted out?", "no", nil),
         ] as [(String, String, String?)])
     func unknownWord(heading: String, cell: String, word: String?) async throws {
         #expect(try await Table("handle,\(heading)\na.example,\(cell)").rows.first?.unknownFlag == word)

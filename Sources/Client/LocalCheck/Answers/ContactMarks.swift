@@ -40,22 +40,25 @@ struct ContactMarks: Sendable {
         if filter.isWorkList, let error = input.unknownFlag { throw error }
         let records = RecordColumns(of: input.layout)
         let deciding: [Int] = records.marks + (filter.notContacted ? records.contacts : [])
-        // Without a column of contacts, the owner may keep them under another heading.
+        // If she has recorded no contact here, she may keep them under another heading.
         let similar: String? =
-            filter.notContacted && records.contacts.isEmpty
-            ? try ContactColumns(of: input.layout).suggestion(in: input.layout) : nil
+            filter.notContacted ? try ContactColumns(of: input.layout).suggestion(in: input.layout) : nil
         let unread: Int? = similar.flatMap { input.layout.headings.firstIndex(of: $0) }
         guard !deciding.isEmpty || !records.contacts.isEmpty || unread != nil else { return }
+        var (hasContacts, hasUnreadTicks): (Bool, Bool) = (false, false)
         try await input.forEachBatch(withExcepted: true) { batch in
             let rows: [TableRow] = batch.map(\.table).filter { !$0.isBesideList }
             try records.requireValues(in: rows, columns: deciding)
-            lines.formUnion(rows.filter { records.contact(in: $0) != .no }.map(\.line))
-            guard let similar, let unread, rows.contains(where: { $0.tick(in: unread) != .no }) else { return }
-            throw TableError(
-                "--not-contacted reads only a column contactedAt or contacted, and it has none; if "
-                    + "\(TableError.quoted(similar)) records your contacts, head it contactedAt, and otherwise add an "
-                    + "empty column contactedAt")
+            let contacted: [Int] = rows.filter { records.contact(in: $0) != .no }.map(\.line)
+            lines.formUnion(contacted)
+            if !contacted.isEmpty { hasContacts = true }
+            if let unread, rows.contains(where: { $0.tick(in: unread) != .no }) { hasUnreadTicks = true }
         }
+        guard let similar, hasUnreadTicks, !hasContacts else { return }
+        throw TableError(
+            "--not-contacted reads only the columns contactedAt and contacted, and finds no contact there; if "
+                + "\(TableError.quoted(similar)) records your contacts, head it contacted, and otherwise give it a "
+                + "heading that says something else")
     }
 
     /// Finds the accounts of the lines that are known so far.

@@ -66,6 +66,10 @@ struct Exclusions: Sendable {
         let search = try await AccountSearch(in: copy, options) { row in
             guard let account = KnownAccount(row) else { return }
             accounts.insert(account)
+            // A number beside a name may be anybody's, such as that of a member.
+            if row.hasUnprovenID, let name = row.user?.screenName, name.platform.definition.idsAreNumbers {
+                accounts.insert(KnownAccount(name))
+            }
             if row.line != AccountSearch.lineOfGuesses { listed.append(account) }
         }
         given.append((path, listed))

@@ -243,7 +243,7 @@ struct CheckCommand: AsyncParsableCommand {
     /// `--except` takes one value, so `--except a.csv b.csv` checks `b.csv`. That is refused if the command would make
     /// sense without it, because its author may have meant to leave it out as well.
     private func requireClearExceptions(in arguments: [String]) throws(WrongUsage) {
-        let spare: [String] = (source.senders?.all.count == 1 ? [source.file] : []) + source.others
+        let spare: [String] = (source.senders != nil ? [source.file] : []) + source.others
         for value in writing.except {
             for input in spare
             where arguments.contains(["--except", value, input]) || arguments.contains(["--except=\(value)", input]) {

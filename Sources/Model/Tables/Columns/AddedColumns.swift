@@ -109,8 +109,17 @@ struct AddedColumns {
     func lastingCells(in record: Record) -> LastingCells {
         let flags = FlagCell(text(.flags, record))
         return LastingCells(
-            marks: flags.known.intersection(FlagCell.marks), words: flags.otherWords, joinedAt: text(.joinedAt, record),
+            marks: flags.known.intersection(FlagCell.marks), words: flags.otherWords + typedOverReach(in: record),
+            joinedAt: text(.joinedAt, record),
             leftAt: text(.leftAt, record), groups: cell(.groups, record))
+    }
+
+    /// What the owner has typed over `why` or `canWrite`. A check renews those cells, so it moves into the flags.
+    private func typedOverReach(in record: Record) -> [String] {
+        guard positions[.why] != nil else { return [] }
+        let why: String = word(.why, record)
+        if why.isEmpty { return FlagCell(text(.why, record)).otherWords }
+        return (why == "open" || why == "followsYou") && word(.canWrite, record) == "no" ? ["canWrite=no"] : []
     }
 
     private func cell(_ column: AnswerColumn, _ record: Record) -> String { positions[column].map { record[$0] } ?? "" }

@@ -6,23 +6,28 @@ import Values
 package struct RecordColumns: Sendable {
     /// The headings of `dmcheck export --what do-not-contact`. Earlier releases did not write the last one.
     private static let ofExport: Set<String> = ["account", "accountid", "markedat", "donotcontact"]
+    /// Headings that may as well mean a newsletter or a party.
+    private static let ofPossibleRefusals: Set<String> = ["refused", "dnc", "optout", "optedout", "unsubscribed"]
 
-    /// The columns `doNotContact`, or else `markedAt` in an export of refusals.
+    /// The columns whose headings begin with "do not contact", or else `markedAt` in an export of refusals.
     package let marks: [Int]
     /// The columns `contactedAt` and `contacted`.
     package let contacts: [Int]
     /// The columns `note`.
     package let notes: [Int]
+    /// The columns that may record refusals. A tick in one counts as an unknown word among the flags.
+    private let possibleMarks: [Int]
     private let headings: [String]
     /// Whether the table is nothing but an export of refusals. A row that was added to it needs no tick.
     private let isExport: Bool
 
     package init(of layout: TableLayout) {
         let words: [String] = layout.headings.map(Self.word(in:))
-        func columns(_ names: String...) -> [Int] {
-            words.indices.filter { $0 != layout.accountColumn && names.contains(words[$0]) }
-        }
-        let (named, dates): ([Int], [Int]) = (columns("donotcontact"), columns("markedat"))
+        let own: [Int] = words.indices.filter { $0 != layout.accountColumn }
+        func columns(_ names: String...) -> [Int] { own.filter { names.contains(words[$0]) } }
+        let named: [Int] = own.filter { ["donotcontact", "dontcontact"].contains(where: words[$0].hasPrefix) }
+        let dates: [Int] = columns("markedat")
+        possibleMarks = own.filter { Self.ofPossibleRefusals.contains(words[$0]) }
         headings = layout.headings
         isExport = !dates.isEmpty && words.allSatisfy(Self.ofExport.contains)
         marks = named.isEmpty && (isExport || words.contains("accountid")) ? dates : named
@@ -30,7 +35,7 @@ package struct RecordColumns: Sendable {
         notes = columns("note")
     }
 
-    package var all: [Int] { (marks + contacts + notes).sorted() }
+    package var all: [Int] { (marks + possibleMarks + contacts + notes).sorted() }
 
     /// What the row's ``contacts`` say. A date wins over a tick without one.
     package func contact(in row: TableRow) -> Tick {
@@ -54,19 +59,22 @@ package struct RecordColumns: Sendable {
 
     /// Gives the mark `doNotContact` to the rows that have it in one of the ``marks``.
     func addMarks(to rows: inout [TableRow]) {
-        guard !marks.isEmpty else { return }
+        guard !marks.isEmpty || !possibleMarks.isEmpty else { return }
         for index in rows.indices where !rows[index].isBesideList {
             let row: TableRow = rows[index]
             let isMarked: Bool = marks.contains { row.tick(in: $0) != .no || isExport && row.text(in: $0).isEmpty }
             if isMarked { rows[index].lasting.marks.insert(.doNotContact) }
+            if let column = possibleMarks.first(where: { row.tick(in: $0) != .no }) {
+                rows[index].lasting.unknownWord = row.lasting.unknownWord ?? headings[column]
+            }
         }
     }
 
-    /// The heading without dmcheck's prefix, letter case, spaces, hyphens and underscores.
+    /// The heading without dmcheck's prefix, letter case, spaces and punctuation.
     private static func word(in heading: String) -> String {
         var rest: Substring = heading.foldedHeading[...]
         while rest.hasPrefix(AnswerColumn.prefix) { rest = rest.dropFirst(AnswerColumn.prefix.count) }
-        return String(rest.filter { !"-‐‑–_".contains($0) })
+        return String(rest.filter { !$0.isPunctuation })
     }
 }
 
@@ -84,8 +92,9 @@ extension TableRow {
         return text.hasPrefix("=") ? .no : Tick(text)
     }
 
-    /// The first word in a column of flags that dmcheck never writes. It may be a refusal, so no work list is made
-    /// while a row has one. `nil` if the row is marked anyway, or has no account to offer.
+    /// The first word in a column of flags that dmcheck never writes, or a heading such as "Refused" above a tick. It
+    /// may be a refusal, so no work list is made while a row has one.
+    /// `nil` if the row is marked anyway, or has no account to offer.
     package var unknownFlag: String? {
         user == nil || lasting.marks.contains(.doNotContact) ? nil : lasting.unknownWord
     }
@@ -95,7 +104,7 @@ extension TableError {
     /// Why no work list is made of a table. See ``TableRow/unknownFlag``.
     package static func unknownFlag(_ word: String, line: Int) -> TableError {
         TableError(
-            "row \(line) has the unknown word \(quoted(word)) in flags, which may be a refusal; if it is one, type "
-                + "doNotContact there, and otherwise move the word to a column with another heading", field: "only")
+            "row \(line) has the unknown word \(quoted(word)) in flags or above a tick, which may be a refusal; if it "
+                + "is one, type doNotContact in its place, and otherwise keep it under another heading", field: "only")
     }
 }

@@ -18,8 +18,8 @@ struct RowJudge {
     /// The columns of flags and of reasons, also the owner's and those for another column of accounts. A mark counts in
     /// any of them.
     private var markColumns: [Int]
-    /// Those of them that dmcheck has written as flags, or that are headed just `flags`.
-    private var flagColumns: [Int]
+    /// Those of them that have the flags for another column of accounts, or that are headed just `flags`.
+    private var flagColumns: [Int] = []
 
     private static let usualHeadings: [String] = ["screenname", "screen_name", "username", "user_name", "handle"]
 
@@ -27,8 +27,7 @@ struct RowJudge {
         self.plan = plan
         self.options = options
         form = plan.form
-        flagColumns = plan.added?.positions[.flags].map { [$0] } ?? []
-        markColumns = [.flags, .why].compactMap { plan.added?.positions[$0] }
+        markColumns = [.flags, .why, .canWrite].compactMap { plan.added?.positions[$0] }
         layout = TableLayout(headings: [], accountColumn: plan.names - (plan.added?.all.count { $0 < plan.names } ?? 0))
         layout.chosen = SharedPlan(plan)
         let words = plan.origin == .objects ? [] : Self.usualHeadings + [plan.header?[plan.names] ?? ""]
@@ -85,6 +84,7 @@ struct RowJudge {
             row.look?.places = record.look?.places.enumerated().filter { !added.all.contains($0.0) }.map(\.1) ?? []
             row.wasAnswered = added.isAnswered(record)
             row.lasting = added.lastingCells(in: record)
+            row.lasting.unknownWord = row.lasting.words.first
             takeEarlierAnswer(of: record, added, into: &row)
         }
         for column in markColumns {

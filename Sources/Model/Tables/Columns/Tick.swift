@@ -7,7 +7,7 @@ package enum Tick: Hashable, Sendable {
     /// The cell has more than a tick, but is no certain date.
     case unclear
 
-    private static let noWords: Set<String> = ["no", "0", "-"]
+    private static let noWords: Set<String> = ["no", "n", "nein", "non", "0", "-"]
     private static let yesWords: Set<String> = ["yes", "true", "1", "x", "✓", "✔"]
 
     package init(_ cell: String) {

@@ -16,10 +16,11 @@ extension DatasetAccess {
             for (_, row) in page where !row.flags.contains(.doNotContact) {
                 guard let word = row.remarks.unknownFlag, let account = row.accountName else { continue }
                 throw Refusal.conflict(
-                    "row \(row.remarks.line) (\(account)) has the unknown word \(TableError.quoted(word)) in flags, which "
-                        + "may be a refusal, so there is no work list; if it is one, choose \"Do not contact\" for that row "
-                        + "(\"dmcheck dataset note \(record.name) \(account) --do-not-contact\"); otherwise move the word "
-                        + "to another column, and load the corrected file (\"dmcheck dataset add FILE --name "
+                    "row \(row.remarks.line) (\(account)) has the unknown word \(TableError.quoted(word)) in flags or "
+                        + "above a tick, which may be a refusal, so there is no work list; if it is one, choose "
+                        + "\"Do not contact\" for that row "
+                        + "(\"dmcheck dataset note \(record.name) \(account) --do-not-contact\"); otherwise keep it under "
+                        + "another heading, and load the corrected file (\"dmcheck dataset add FILE --name "
                         + "\(record.name) --replace\(record.hasGroup ? " --keep-source" : "")\")")
             }
         }

@@ -57,9 +57,10 @@ package struct ContactColumns: Sendable {
     /// A heading that seems to say who was contacted and is not read as that, to offer as `contactedColumn`.
     package func suggestion(in layout: TableLayout) -> String? {
         layout.headings.enumerated().first { column, heading in
-            let words = Set(heading.lowercased().split { !$0.isLetter }.map(String.init))
+            let words = Set(heading.headingWords.map(String.init))
+            let isTick: Bool = !words.isDisjoint(with: Self.tickWords) || words.isSuperset(of: ["last", "contact"])
             return column != layout.accountColumn && !records.all.contains(column)
-                && !words.isDisjoint(with: Self.tickWords) && words.isDisjoint(with: Self.negations)
+                && isTick && words.isDisjoint(with: Self.negations)
         }?.element
     }
 

@@ -111,6 +111,9 @@ extension RealNodes {
                 }
                 try Self.write("Twitter,user_id / ann,1.13403E+18 / bo,1.2E+18", in: world)
                 #expect(try await world.run(line).rows == [])
+                // A whole number may be no id of X at all.
+                try Self.write("Twitter,user_id / ann,70012 / bo,70013", in: world)
+                #expect(try await world.run(line).rows == [])
             }
         }
 

@@ -25,6 +25,7 @@ extension RealNodes {
                     ("check @me.example --ask followings --graph ~/mine.csv", "it is no graph"),
                     ("check ~/mine.csv --ask followings --graph ~/g.graphml --columns rely", "some of"),
                     ("check --from me.example --except ~/mine.csv ~/next.xlsx", "--except takes one value"),
+                    ("check --from me.example,p1.example --except ~/mine.csv ~/next.xlsx", "--except takes one value"),
                     ("check --from me.example --not-contacted", "has no records"),
                 ] {
                     let said: String = try await world.run(refused, status: 2).said

@@ -71,6 +71,7 @@ extension RealNodes {
                     ("handle,doNotContact\nme.example,'=C2\n", "--only dm", "row 2 has a formula"),
                     ("handle,flags\nme.example,refused\n", "--only dm", #"row 2 has the unknown word "refused""#),
                     ("handle,Messaged\nme.example,yes\n", "--not-contacted", #"if "Messaged" records your contacts"#),
+                    ("handle,lastContacted,contactedAt\nme.example,yes,\n", "--not-contacted", #"if "lastContacted""#),
                 ] {
                     try Self.write(text, in: world)
                     #expect(try await world.run("check ~/a.csv \(option)", status: 1).said.contains(cause))
