@@ -111,7 +111,7 @@ package struct ExportDataset: APIOperation {
     static let onlyNote: String =
         "only the rows with these verdicts or canWrite, with commas; new and left narrow that; never one marked doNotContact. "
         + "Verdicts and canWrite make a work list, which has no row flagged doubtful, demo, disputed, unconfirmed or "
-        + "conditional, and is 409 while a row has an unknown word in flags"
+        + "conditional, and is 409 while a row of any dataset has an unknown word in flags"
     static let notContactedNote: String =
         "true: a work list without those who are ticked in any dataset, or marked doNotContact, and with each account once"
 

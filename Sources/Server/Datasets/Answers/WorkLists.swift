@@ -8,22 +8,33 @@ extension DatasetAccess {
     /// Refuses a filter that the dataset cannot answer, or not safely.
     package func require(_ filter: RowFilter, fits record: DatasetRecord) async throws {
         try filter.requireColumns(in: record)
-        guard filter.isWorkList, let first = record.rowsWithUnknownFlags.first,
-            let last = record.rowsWithUnknownFlags.last
-        else { return }
+        guard filter.isWorkList else { return }
+        // A refusal holds in every dataset, and so does a word that may be one.
+        for other in try await [record] + allRecords(patiently: false).filter({ $0.id != record.id }) {
+            guard let (word, account, line) = try await unknownFlag(in: other) else { continue }
+            throw Refusal.conflict(
+                "row \(line) (\(account))\(other.id == record.id ? "" : " of the dataset \(other.name)") has the unknown "
+                    + "word \(TableError.quoted(word)) in flags or above a tick, which may be a refusal, so there is no work "
+                    + "list; if it is one, type doNotContact in its place, and otherwise keep it under another heading; then "
+                    + "load the corrected file (\"dmcheck dataset add FILE --name \(other.name) --replace"
+                    + "\(other.hasGroup ? " --keep-source" : "")\"), or else choose \"Do not contact\" for that row")
+        }
+    }
+
+    /// The first word that may be a refusal, in a row that is not marked.
+    func unknownFlag(in record: DatasetRecord) async throws -> (word: String, account: String, line: Int)? {
+        guard let first = record.rowsWithUnknownFlags.first, let last = record.rowsWithUnknownFlags.last else {
+            return nil
+        }
         var rows = DatasetRows(of: record, from: first, with: self)
         while rows.position ?? .max <= last, let page = try await rows.next(patiently: false) {
             for (_, row) in page where !row.flags.contains(.doNotContact) {
-                guard let word = row.remarks.unknownFlag, let account = row.accountName else { continue }
-                throw Refusal.conflict(
-                    "row \(row.remarks.line) (\(account)) has the unknown word \(TableError.quoted(word)) in flags or "
-                        + "above a tick, which may be a refusal, so there is no work list; if it is one, choose "
-                        + "\"Do not contact\" for that row "
-                        + "(\"dmcheck dataset note \(record.name) \(account) --do-not-contact\"); otherwise keep it under "
-                        + "another heading, and load the corrected file (\"dmcheck dataset add FILE --name "
-                        + "\(record.name) --replace\(record.hasGroup ? " --keep-source" : "")\")")
+                if let word = row.remarks.unknownFlag, let account = row.accountName {
+                    return (word, account, row.remarks.line)
+                }
             }
         }
+        return nil
     }
 }
 

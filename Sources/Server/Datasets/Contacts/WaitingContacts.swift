@@ -55,7 +55,7 @@ struct WaitingContacts {
         throw Refusal.conflict(
             "the file lacks \(Wording.count(count, "row")) of the dataset \(dataset), such as \(name), whose contact, note "
                 + "or \"do not contact\" would be lost, because no check has found the account's id yet; keep such rows "
-                + "in the file")
+                + "in the file, and give a corrected name a new row")
     }
 }
 
@@ -106,14 +106,15 @@ extension DatasetAccess {
 
     /// The records that the deletion of this dataset would take with it, such as "3 contacts".
     package func recordsLost(with record: DatasetRecord) async throws -> [String] {
-        guard record.hasNotes || record.hasFiledContacts else { return [] }
+        let words: [String] = try await unknownFlag(in: record).map { ["a possible refusal in row \($0.line)"] } ?? []
+        guard record.hasNotes || record.hasFiledContacts else { return words }
         func losses() async throws -> [String] {
             let tally: DatasetTally =
                 try await run(QueryCall.tallies(of: [record.id]), patiently: false).first ?? DatasetTally()
             let counts: [(Int, String)] = [
                 (tally.ticks, "contact"), (tally.texts, "note"), (tally.waitingMarks, "refusal"),
             ]
-            return counts.filter { $0.0 > 0 }.map { Wording.count($0, $1) }
+            return counts.filter { $0.0 > 0 }.map { Wording.count($0, $1) } + words
         }
         let lost: [String] = try await losses()
         guard lost.isEmpty else { return lost }

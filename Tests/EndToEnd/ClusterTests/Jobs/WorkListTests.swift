@@ -118,8 +118,13 @@ struct WorkListTests {
                     answer.json["detail"].string?.hasPrefix(#"row 3 (h2.example) has the unknown word "refused""#)
                         == true)
             }
+            try await office.add("second", ["h1.example", "h2.example"], header: "handle")
+            try await office.work(in: &sky)
+            let second = try await office.node.api.operate(.GET, "/v1/datasets/second/export?only=dm")
+            #expect(second.status == 409 && second.text.contains("(h2.example) of the dataset people"))
+            #expect(try await office.node.api.operate(.DELETE, "/v1/datasets/people").text.contains("possible refusal"))
             try await office.call(.PUT, "datasets/people/notes/did:plc:person1", ["doNotContact": true])
-            #expect(try await office.offered("people") == ["h1.example"])
+            for name in ["people", "second"] { #expect(try await office.offered(name) == ["h1.example"]) }
         }
     }
 

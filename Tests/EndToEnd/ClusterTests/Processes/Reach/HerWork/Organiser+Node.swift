@@ -15,7 +15,8 @@ extension Organiser {
 
         /// What a work list of this dataset must respect.
         func entries(for name: String) -> Set<OwnersEntry> {
-            refusals.union(datasets[name] ?? []).union(datasets.values.joined().filter { $0.kind == .contact })
+            refusals.union(datasets[name] ?? []).union(
+                datasets.values.joined().filter { $0.kind == .contact || $0.isRefusal })
         }
     }
 
@@ -107,7 +108,9 @@ extension Organiser {
     private func delete(_ name: String) async throws {
         guard try await run("dataset delete \(name)") != nil else { return }
         let entries: Set<OwnersEntry> = cluster.datasets.removeValue(forKey: name) ?? []
-        let lost: Set<OwnersEntry> = entries.filter(\.isContactOrNote)
+        let lost: Set<OwnersEntry> = entries.filter {
+            $0.isContactOrNote || $0.isRefusal && !cluster.refusals.contains(OwnersEntry($0.person, .refusal))
+        }
         try #require(lost == [], story)
     }
 
@@ -140,18 +143,32 @@ extension Organiser {
 
     /// Reads the views "All" and "To write" of every dataset.
     private func lookAtDatasets() async throws {
-        for (name, entries) in cluster.datasets.sorted(by: { $0.key < $1.key }) {
-            let all: OwnersTable = try await rows(of: name)
-            let lost: Set<OwnersEntry> = entries.subtracting(all.entries)
+        var tables: [String: OwnersTable] = [:]
+        for name in cluster.datasets.keys { tables[name] = try await rows(of: name) }
+        let hasWords: Bool = tables.values.contains { $0.entries.contains { $0.kind == .unknownWord } }
+        for (name, all) in tables.sorted(by: { $0.key < $1.key }) {
+            let lost: Set<OwnersEntry> = cluster.datasets[name, default: []].subtracting(all.entries)
             try #require(lost == [], "\(name), after\n\(story)")
             let answer: Answer = try await computer.get("datasets/\(name)/view?worklist=true&format=csv")
-            if answer.status == 409, all.entries.contains(where: { $0.kind == .unknownWord }) { continue }
+            if answer.status == 409, hasWords {
+                if chance() { try await markUnknownWords(in: all, of: name) }
+                continue
+            }
             try #require(answer.status == 200, "\(name): \(answer.text), after\n\(story)")
             let people: Set<String> = Set(all.people)
             let relevant: Set<OwnersEntry> = cluster.entries(for: name).filter { people.contains($0.person) }
             if try judge(workList: OwnersTable(text: answer.text), by: relevant, notContacted: true) {
                 tally.fromDatasets += 1
             }
+        }
+    }
+
+    /// What the refusal of a work list advises.
+    private func markUnknownWords(in table: OwnersTable, of name: String) async throws {
+        for row in table.rows.indices where !table[row, "accountID"].isEmpty {
+            guard let word = table.entries(inRow: row).first(where: { $0.kind == .unknownWord }) else { continue }
+            try await run("dataset note \(name) \(table[row, "accountID"]) --do-not-contact", mayBeRefused: false)
+            cluster.refusals.insert(OwnersEntry(word.person, .refusal))
         }
     }
 }
