@@ -4,7 +4,7 @@ import Values
 /// Where a file has ticks, notes and marks, and what its cells say.
 package struct ContactColumns: Sendable {
     /// Words that make a heading look like a record of who was contacted.
-    private static let tickWords: Set<String> = [
+    static let tickWords: Set<String> = [
         "contacted", "messaged", "pitched", "sent", "written", "dmed", "dmsent", "reached",
     ]
     private static let negations: Set<String> = ["not", "never", "don", "dont", "no", "be"]

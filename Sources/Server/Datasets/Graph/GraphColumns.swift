@@ -35,11 +35,11 @@ package struct GraphColumns: Sendable {
     }
 
     /// Words that make a heading personal, also if its values repeat or are made of digits.
-    private static let personalWords: Set<Substring> = [
+    private static let personalWords: Set<String> = ContactColumns.tickWords.union([
         "phone", "telephone", "tel", "telefon", "mobile", "handy", "cell", "fax", "whatsapp", "signal", "address",
         "note",
-        "notes", "comment", "comments", "remark", "remarks", "reply", "contact", "contacted",
-    ]
+        "notes", "comment", "comments", "remark", "remarks", "reply", "contact",
+    ])
 
     /// The columns that the graph has whatever is in them.
     let named: [Int]
@@ -72,7 +72,9 @@ package struct GraphColumns: Sendable {
     /// - Parameter takingNumbers: `false` for the picture, which can only colour by a value.
     func shows(_ column: Int, with tally: Tally, takingNumbers: Bool) -> Bool {
         guard candidates.contains(column) else { return named.contains(column) }
-        if tally.hasMailAddress || headings[column].headingWords.contains(where: Self.personalWords.contains) {
+        if tally.hasMailAddress
+            || headings[column].headingWords.contains(where: { Self.personalWords.contains(String($0)) })
+        {
             return false
         }
         return tally.repeats || takingNumbers && tally.hasOnlyNumbers

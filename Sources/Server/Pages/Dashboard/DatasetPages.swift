@@ -90,7 +90,7 @@ struct DatasetPages {
         }
         return """
             <p id="no-datasets" class="none">You have none here: this console is new, or has been emptied. It keeps its data in \
-            <code>\(folder)</code>. To see lists that you made in another folder, stop dmcheck and start it there.</p>
+            <code>\(folder)</code>. To see lists that are in another folder, stop dmcheck and start it with <code>--data FOLDER</code>.</p>
             """
     }
 

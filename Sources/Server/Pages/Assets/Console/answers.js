@@ -95,7 +95,6 @@ class AnswerTable {
     if (String(this.#address) === "" && senders().length > 0) this.#address.set("worklist", "true");
     for (const name of views) if (this.#address.get(name) === "false") this.#address.delete(name);
     this.#fillForm();
-    if (["only", "flags", "changed", "via"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
   }
 
   /** A row stays on its page after a tick has moved it to another view, so that it can get a note, and the tick can be taken back. @returns {boolean} */
@@ -135,6 +134,7 @@ class AnswerTable {
 
   /** @returns {void} */
   #fillForm() {
+    if (["only", "flags", "changed", "via"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
     input("search").value = this.#address.get("q") ?? "";
     input("changed").checked = this.#address.has("changed");
     input(`view-${this.#chosenView}`).checked = true;

@@ -49,7 +49,7 @@ export const flagWords = {
   new: "new in the group",
   left: "has left the group",
   added: "added by hand",
-  doubtful: "may not be meant as an account",
+  doubtful: "may be the wrong account",
   contactedElsewhere: "contacted in another dataset",
   doNotContact: "do not contact",
 };
@@ -109,6 +109,9 @@ function inWords(kind, text) {
 function mayHaveRefused({ added: { accountID = "", flags = "" } }, ticks) {
   return ticks.isTicked(accountID, "doNotContact") || flags.split(" ").some(word => word && !Object.hasOwn(flagWords, word));
 }
+
+/** @param {Row} row @returns {boolean} */
+const isDoubtful = ({ added: { flags = "" } }) => flags.split(" ").includes("doubtful");
 
 /** @param {Row} row @param {string} written The owner's cell. @param {HTMLElement[]} answer Follows the name. @param {Ticks} ticks @returns {(Node | string)[]} */
 function accountCell(row, written, answer, ticks) {
@@ -210,7 +213,7 @@ export function mainColumns(table, rows, ticks, notes, isWorkList) {
     );
   const contactColumns = [
     contactColumn("write", "Message", undefined, (id, account, row) =>
-      ticks.writeCell(id, account, mayAccept(row) && !mayHaveRefused(row, ticks)),
+      ticks.writeCell(id, account, mayAccept(row) && !mayHaveRefused(row, ticks) && !isDoubtful(row)),
     ),
     contactColumn("contacted", "Contacted", added.contactedAt, (id, account) => ticks.tickCell(id, account)),
     contactColumn("own-note", "Note", added.note, (id, account) => notes.noteCell(id, account)),
