@@ -44,12 +44,12 @@ class Truth(unittest.TestCase):
         except OSError:
             return None
 
-    def run_check(self, *words, stdout=subprocess.PIPE):
+    def run_check(self, *words, sender="me.example", stdout=subprocess.PIPE):
         environment = {
             **os.environ, "DMCHECK_BLUESKY_URL": self.url, "DMCHECK_X_URL": self.url, "DMCHECK_BLUESKY_RATE": "1000",
             "no_proxy": "*", "XDG_STATE_HOME": str(self.folder / "state"),
         }
-        command = [*self.launcher, built_program(), "check", "--from", "me.example", *words]
+        command = [*self.launcher, built_program(), "check", "--from", sender, *words]
         return subprocess.run(command, cwd=self.folder, env=environment, stdout=stdout, stderr=subprocess.PIPE, text=True, timeout=PATIENCE_SECONDS)
 
     def check(self, *words):
@@ -95,7 +95,7 @@ class Truth(unittest.TestCase):
 
     def test_a_hidden_sender_is_told_of_the_setting(self):
         hidden = next(account for account in self.truth() if account["why"] == "optedOut")
-        self.assertIn("Logged-out visibility", self.run_check("--from", hidden["accountID"]).stderr)
+        self.assertIn("Logged-out visibility", self.run_check(sender=hidden["accountID"]).stderr)
 
     def test_a_file_with_accounts_as_people_type_them(self):
         accounts = self.truth()
