@@ -82,7 +82,7 @@ extension Endpoints {
 
     func access(_ call: Call) -> DatasetAccess { environment.datasets(for: call.caller, stale: call.stale) }
 
-    private func requireNoRecords(in name: String, _ call: Call) async throws {
+    private func requireNoRecords(in name: DatasetName, _ call: Call) async throws {
         let lost: [String] = try await access(call).recordsLost(with: access(call).record(named: name))
         guard !lost.isEmpty else { return }
         throw HTTPProblem(
