@@ -234,7 +234,7 @@ extension RealNodes {
                 try await world.run("dataset note people did:plc:moderator --contacted", status: 1)
                 let deleted = try #require(rows.last?["accountID"].string)
                 try await world.run("dataset note people \(deleted) --do-not-contact")
-                #expect(try await world.run("users delete id:\(deleted)").said.contains("deleted and blocked"))
+                #expect(try await world.run("users delete id:\(deleted)").said.contains("replaced by a block"))
                 rows.removeLast()
                 var left: Set<JSON> = []
                 for _ in 1...2 {
