@@ -21,7 +21,12 @@ struct RecordColumnsTests {
         ] as [(String, [String])])
     func typedOver(cells: String, words: [String]) async throws {
         let row = try #require(try await Table(Self.withReach(cells)).rows.first)
-        #expect(row.lasting.words == words && row.unknownFlag == words.first)
+        #expect(row.unknownFlag == words.first)
+        let untouched = (1...10).map {
+            "\nb\($0).example,did:plc:b\($0),b\($0).example,dm,yes,open,me.example,no,no,2020-01-01T00:00:00Z,"
+        }
+        let rows = try await Table(Self.withReach(cells) + untouched.joined()).rows
+        #expect(rows.first?.lasting.words == words && rows.compactMap(\.unknownFlag) == Array(words.prefix(1)))
     }
 
     @Test(

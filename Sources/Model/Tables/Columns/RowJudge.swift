@@ -18,7 +18,7 @@ struct RowJudge {
     /// The columns of flags and of reasons, also the owner's and those for another column of accounts. A mark counts in
     /// any of them.
     private var markColumns: [Int]
-    /// Those of them that have the flags for another column of accounts, or that are headed just `flags`.
+    /// Those of the owner's in which an unknown word may be a refusal, such as one that is headed just `flags`.
     private var flagColumns: [Int] = []
 
     private static let usualHeadings: [String] = ["screenname", "screen_name", "username", "user_name", "handle"]
@@ -47,7 +47,12 @@ struct RowJudge {
                 "its headings are too long: the limit is \(TableLimits.headingBytes >> 10) KiB for all; shorten them")
         }
         layout.headings.append(text)
-        if AnswerColumn.why.isNamed(by: text) { markColumns.append(column) }
+        if AnswerColumn.why.isNamed(by: text) || text == AnswerColumn.canWrite.rawValue { markColumns.append(column) }
+        // If many of its reasons are typed over, the column counts as the owner's.
+        if text == AnswerColumn.why.rawValue, let added = plan.added?.positions, added[.why] == nil, added[.via] != nil
+        {
+            flagColumns.append(column)
+        }
         if AnswerColumn.flags.isNamed(by: text) {
             markColumns.append(column)
             let isPlain: Bool = text.foldedHeading == AnswerColumn.flags.rawValue
@@ -90,7 +95,7 @@ struct RowJudge {
         for column in markColumns {
             let cell = FlagCell(record[column].answerText)
             if cell.known.contains(.doNotContact) { row.lasting.marks.insert(.doNotContact) }
-            if row.lasting.unknownWord == nil, flagColumns.contains(column) {
+            if row.lasting.unknownWord == nil, flagColumns.contains(column), !isReason(in: column, of: record) {
                 row.lasting.unknownWord = cell.otherWords.first
             }
         }
@@ -109,6 +114,11 @@ struct RowJudge {
         case .dataset: try keep(&row)
         }
         return row
+    }
+
+    private func isReason(in column: Int, of record: Record) -> Bool {
+        AnswerColumn.reasons.contains(record[column])
+            && plan.header?.dropFirst(column).first == AnswerColumn.why.rawValue
     }
 
     /// Whether a row looks like a totals row. The caller treats it as one only if no account follows it.
