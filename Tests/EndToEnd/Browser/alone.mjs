@@ -1,4 +1,4 @@
-// One person's way in a real browser, from `dmcheck start --open` and no other command. Scripts/test-browser runs this.
+// One person's way in a real browser, from `dmcheck start --open` and no other command. Scripts/dev/test-browser runs this.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

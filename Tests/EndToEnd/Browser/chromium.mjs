@@ -214,7 +214,7 @@ class Tab {
         "[...document.querySelectorAll('.card')].filter(card => card.scrollWidth > card.clientWidth).map(card => card.innerText)"), []);
       for (const value of prefix ? ["light", "dark"] : [scheme]) {
         await this.send("Emulation.setEmulatedMedia", { features: [{ name: "prefers-color-scheme", value }] });
-        // Scripts/test-browser has said so if it has no axe.
+        // Scripts/dev/test-browser has said so if it has no axe.
         if (process.env.AXE !== "") await this.#checkAccessibility();
         if (!prefix) continue;
         const { data } = await this.send("Page.captureScreenshot", { captureBeyondViewport: true });

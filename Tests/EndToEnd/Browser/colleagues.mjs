@@ -1,4 +1,4 @@
-// Two colleagues through two campaigns and two months. Nobody is offered twice. Scripts/test-browser runs this.
+// Two colleagues through two campaigns and two months. Nobody is offered twice. Scripts/dev/test-browser runs this.
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// An organiser's whole way in a real browser, against three nodes with the default settings. Scripts/test-browser runs this.
+// An organiser's whole way in a real browser, against three nodes with the default settings. Scripts/dev/test-browser runs this.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// A volunteer's tab goes on at another node when its own dies. Scripts/test-browser runs this.
+// A volunteer's tab goes on at another node when its own dies. Scripts/dev/test-browser runs this.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

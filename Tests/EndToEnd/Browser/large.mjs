@@ -1,4 +1,4 @@
-// Measures the console with a dataset of a million rows, while a filter searches. Scripts/test-browser --large runs this.
+// Measures the console with a dataset of a million rows, while a filter searches. Scripts/dev/test-browser --large runs this.
 
 import { readFileSync } from "node:fs";
 import { until } from "./chromium.mjs";

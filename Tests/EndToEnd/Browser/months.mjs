@@ -1,4 +1,4 @@
-// Three months of one organiser, who works through their followers in the console. Scripts/test-browser runs this.
+// Three months of one organiser, who works through their followers in the console. Scripts/dev/test-browser runs this.
 
 import assert from "node:assert/strict";
 import { until } from "./chromium.mjs";

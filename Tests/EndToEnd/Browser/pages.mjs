@@ -1,4 +1,4 @@
-// The public pages and the dashboard in a real browser. Scripts/test-browser runs this. Each step builds on the ones before it.
+// The public pages and the dashboard in a real browser. Scripts/dev/test-browser runs this. Each step builds on the ones before it.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";

@@ -1,4 +1,4 @@
-// A node behind Caddy with the shipped configuration. Pebble is the certificate authority. Scripts/test-browser runs this.
+// A node behind Caddy with the shipped configuration. Pebble is the certificate authority. Scripts/dev/test-browser runs this.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// A job with gaps, which the console's buttons fill. Scripts/test-browser runs this.
+// A job with gaps, which the console's buttons fill. Scripts/dev/test-browser runs this.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// Whom the organiser can write to, found out by the console's tab alone, and compared with the truth. Scripts/test-browser runs this.
+// Whom the organiser can write to, found out by the console's tab alone, and compared with the truth. Scripts/dev/test-browser runs this.
 
 import assert from "node:assert/strict";
 import { until } from "./chromium.mjs";

@@ -11,7 +11,7 @@ private let folder = ProcessInfo.processInfo.environment["DMCHECK_UPGRADE_DIR"]
 
 @Suite(
     "A rolling upgrade", .serialized,
-    .enabled(if: oldProgram != nil, "Scripts/test-upgrade builds the previous version for it"))
+    .enabled(if: oldProgram != nil, "Scripts/dev/test-upgrade builds the previous version for it"))
 final class UpgradeTests {
     private typealias Member = MixedCluster.Member
 

@@ -24,7 +24,7 @@ class MachineTest(unittest.TestCase):
         self.clone = Path(tempfile.mkdtemp(prefix="dmcheck scripts "))
         self.addCleanup(shutil.rmtree, self.clone)
         for name in ("Scripts", "cluster", ".ci"):
-            shutil.copytree(ROOT / name, self.clone / name, symlinks=True)
+            shutil.copytree(ROOT / name, self.clone / name)
         for name in ("Sources", "Tests"):
             (self.clone / name).symlink_to(ROOT / name)
         self.bin = self.clone / "bin"

@@ -24,8 +24,8 @@ class Tools(MachineTest):
     def test_a_check_that_is_left_out_fails_only_under_ci(self):
         for script in ("lint", "check-configuration", "test-browser --short"):
             with self.subTest(script):
-                self.assertIn("left out: ", self.shell(f"Scripts/{script}", CI="false"))
-                self.assertIn("left out: ", self.shell(f"Scripts/{script}", status=1, CI="true"))
+                self.assertIn("left out: ", self.shell(f"Scripts/dev/{script}", CI="false"))
+                self.assertIn("left out: ", self.shell(f"Scripts/dev/{script}", status=1, CI="true"))
 
     def test_conda_gets_the_tools_once(self):
         self.add("shellcheck")
@@ -87,15 +87,6 @@ class OtherSystems(MachineTest):
         for script in scripts:
             with self.subTest(script.name):
                 self.assertRegex(self.shell(str(script.relative_to(ROOT)), status=1, OSTYPE="darwin24"), r"\A.*need Linux.*Docker.*\n\Z")
-
-
-class ReleasedNames(MachineTest):
-    def test_a_tool_that_has_moved_runs_under_its_released_name(self):
-        tools = "check-configuration format fuzz lint planted-faults sanitize test-browser test-hosts test-image test-package test-upgrade"
-        for name in tools.split():
-            self.assertIn(f"Usage: Scripts/dev/{name}", self.shell(f"Scripts/{name} --help"))
-        for name in ("generate-sample-users", "update-requirements"):
-            self.assertTrue((ROOT / "Scripts" / name).samefile(ROOT / "Scripts/dev" / name))
 
 
 class Workflows(MachineTest):

@@ -25,7 +25,7 @@ public func testOneInput(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     return 0
 }
 
-/// Drives the decoder that `DMCHECK_FUZZED` names; started by `Scripts/fuzz`.
+/// Drives the decoder that `DMCHECK_FUZZED` names; started by `Scripts/dev/fuzz`.
 @main
 struct Fuzzer {
     private static let decoder: FuzzedDecoder = {
