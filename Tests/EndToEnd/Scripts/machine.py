@@ -40,6 +40,11 @@ class MachineTest(unittest.TestCase):
         program.write_text(f'#!/usr/bin/env bash\necho "${{0##*/}} $*" >>"$HOME/calls"\n{body}\n')
         program.chmod(0o755)
 
+    def add_apt(self, missing=""):
+        """Makes this a Debian that has every package, or all but one."""
+        self.add("apt-get")
+        self.add("dpkg-query", f'[[ $3 != "{missing}" ]] && echo "install ok installed"')
+
     def add_swift(self, build_systems="native swiftbuild"):
         """Adds a SwiftPM that builds by copying the program `program`, and tests by running the program `tests`."""
         for name in ("find", "mv", "setsid", "stdbuf", "touch"):

@@ -9,7 +9,6 @@ from machine import ROOT, MachineTest
 class BuildTest(MachineTest):
     def setUp(self):
         super().setUp()
-        self.add("curl")
         self.add("program", '[[ $* != "local --help" ]] || echo free-base-port pids; [[ $1 == local ]] || echo "ran $0"')
         self.add_swift()
 

@@ -20,8 +20,8 @@ class ScriptTest(MachineTest):
         super().setUp()
         for name in ("awk", "cmp", "cut", "nice", "sha256sum", "shuf", "sort", "wc"):
             (self.bin / name).symlink_to(shutil.which(name))
-        for name in ("curl", "ip", "faketime", "program"):
-            self.add(name)
+        self.add_apt()
+        self.add("program")
         self.add("tests", self.PASSED)
         self.add("python3", "[[ $2 != pip ]]")
         self.add_swift()
@@ -57,12 +57,12 @@ class ShortRun(ScriptTest):
 
     def test_it_installs_nothing_beyond_the_needs_of_the_program_and_python(self):
         self.add("id", "echo 0")
-        for name in ("apt-get", "dpkg-query", "micromamba", "npm"):
+        for name in ("dpkg-query", "micromamba"):
             self.add(name)
         needed = self.shell('source Scripts/lib/common.sh; echo "${needed_packages[@]}"').strip()
         self.shell("Scripts/test")
         self.assertEqual(re.findall(r"install -y (.*) -q", self.calls()), [f"{needed} python3"])
-        self.assertNotRegex(self.calls(), r"micromamba|npm|pip|apt-get download")
+        self.assertNotRegex(self.calls(), r"micromamba|pip|apt-get download")
 
     def test_it_builds_the_program_as_the_other_scripts_do(self):
         (self.bin / "swift").rename(self.bin / "swiftpm")
