@@ -35,7 +35,7 @@ jobs:
       options: --privileged
     steps:
       - uses: actions/checkout@v4
-      # Scripts/dev/lint gets biome and tsc with it.
+      # Scripts/dev/lint gets biome, tsc and ruff with it.
       - run: apt-get update -q && apt-get install -y -q bzip2 curl
       - uses: mamba-org/setup-micromamba@v2
         with:

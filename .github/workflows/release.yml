@@ -30,7 +30,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
-      # Scripts/dev/lint gets biome and tsc with it.
+      # Scripts/dev/lint gets biome, tsc and ruff with it.
       - run: apt-get update -q && apt-get install -y -q bzip2 curl
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -7,12 +7,6 @@ from machine import ROOT, MachineTest
 
 
 class Tools(MachineTest):
-    def add_installer(self, name, folder, *tools):
-        """Adds a package manager that puts these tools into a folder of .build/tools."""
-        self.add("tool")
-        links = "".join(f'ln -s "$HOME/bin/tool" ".build/tools/{folder}/{tool}"\n' for tool in tools)
-        self.add(name, f'[[ $* != *--version ]] || exit 0\nmkdir -p .build/tools/{folder}\n{links}')
-
     def linters_run(self):
         return set(re.findall(r"^(biome|tsc|ruff|shellcheck) ", self.calls(), re.M))
 
@@ -27,21 +21,16 @@ class Tools(MachineTest):
                 self.assertIn("left out: ", self.shell(f"Scripts/dev/{script}", CI="false"))
                 self.assertIn("left out: ", self.shell(f"Scripts/dev/{script}", status=1, CI="true"))
 
-    def test_conda_gets_the_tools_once(self):
-        self.add("shellcheck")
-        self.add_installer("conda", "conda/bin", "biome", "tsc", "ruff")
+    def test_micromamba_and_apt_get_the_tools_once(self):
+        self.add("tool")
+        self.add("micromamba", 'mkdir -p "$5/bin"; for name in biome tsc ruff; do cp bin/tool "$5/bin/$name"; done')
+        self.add_apt(missing="shellcheck")
+        self.add("apt-get", "cp bin/tool bin/$3")
+        self.add("id", "echo 0")
         for _ in range(2):
             self.shell("Scripts/dev/lint", CI="true")
         self.assertEqual(self.linters_run(), {"biome", "tsc", "ruff", "shellcheck"})
-        self.assertEqual(self.calls().count("conda create"), 1)
-
-    def test_npm_and_pip_get_the_tools_if_micromamba_cannot(self):
-        self.add("shellcheck")
-        self.add("micromamba", "exit 1")
-        self.add_installer("npm", "npm/node_modules/.bin", "biome", "tsc")
-        self.add_installer("python3", "python/bin", "ruff")
-        self.shell("Scripts/dev/lint", CI="true")
-        self.assertEqual(self.linters_run(), {"biome", "tsc", "ruff", "shellcheck"})
+        self.assertEqual(re.findall(r"^(micromamba|apt-get) ", self.calls(), re.M), ["micromamba", "apt-get"])
 
     def test_each_tool_still_fails_the_lint_while_the_others_are_left_out(self):
         for tool, status in (("shellcheck", 1), ("biome", 1), ("ruff", 1), ("tsc", 2), ("clang", 1)):
