@@ -18,13 +18,8 @@ simulated_modules=(
     AnswerRules ClusterSimulation Consensus ConsensusTests Coordinator CrawlModel HashRingTests Membership MembershipTests
     PlantedFaults Shard ShardMessages ShardStore TestConditions TrustRules Wire
 )
-# The largest modules, with their shares of the quick and of the optimised build's time.
-module_shares=(
-    NIOCore:4:6 NIOPosix:3:6 NIOHTTP2:3:4 ArgumentParser:3:3 Tables:5:7 CheckClient:5:6 Pages:2:1 ShardMessages:3:5 Shard:5:14
-    Coordinator:5:12 Datasets:3:4 Routes:4:8 Node:3:7 LocalCheck:2:4 dmcheck:4:3
-)
-# The same for BoringSSL, and the number of its C++ files.
-boringssl_shares=(32 16) boringssl_files=280
+# The line that the native build system prints for a module that it has compiled whole.
+module_pattern='^\[[0-9/]+\] Compiling \w+ \S+\.swift'
 # What the scripts remember of their builds: where the programs are, when each was begun, and the output.
 build_notes=$root/.build/notes/${DMCHECK_BUILD_SYSTEM:-default}
 
@@ -197,14 +192,10 @@ build_product() {
     require_swift
     install_missing
     mkdir -p "$build_notes"
-    local note=$build_notes/$1-$2 first=''
+    local note=$build_notes/$1-$2
     touch "$note.begun"
-    if [[ ! -e $(programs_of "$1")/dmcheck ]]; then
-        first=$1
-        say "The first build takes some minutes, and soon shows how many. Later runs start at once."
-    fi
-    swift_build "$1" --product "$2" 2>&1 | show_build "$2" "$note.log" "$first" \
-        || fail "the build failed; its output is in $note.log"
+    [[ -e $(programs_of "$1")/dmcheck ]] || say "The first build takes some minutes. Later runs start at once."
+    swift_build "$1" --product "$2" 2>&1 | show_build "$2" "$note.log" || fail "the build failed; its output is in $note.log"
     mv "$note.begun" "$note.built"
     note_packages "$note"
 }
@@ -212,47 +203,15 @@ build_product() {
 # note_packages NOTE: keeps the versions of the packages with which a product was built.
 note_packages() { cp "$root/Package.resolved" "$1.resolved" 2>/dev/null || rm -f "$1.resolved"; }
 
-# build_percent quick|optimised FILE: how much of a first build is done, judged by its output. SwiftPM's count of steps is no
-# measure of that: the last tenth of them takes over half of the time. Swift Build names no finished steps, so it stays at 0.
-build_percent() {
-    local column=1 entry shares finished total files compiled
-    [[ $1 == quick ]] || column=2
-    compiled=$(sed -n 's/^\[[0-9/]*\] Compiling //p' "$2")
-    files=$(grep -c '\.cc$' <<<"$compiled") || true
-    total=$((100 * boringssl_shares[column - 1]))
-    finished=$((files < boringssl_files ? total * files / boringssl_files : total))
-    for entry in "${module_shares[@]}"; do
-        IFS=: read -ra shares <<<"$entry"
-        total=$((total + 100 * shares[column]))
-        [[ $'\n'$compiled != *$'\n'"${shares[0]} "* ]] || finished=$((finished + 100 * shares[column]))
-    done
-    echo $((100 * finished / total))
-}
-
-# time_left SECONDS PERCENT: the words for the rest of a build that has done so many percent in this time.
-time_left() {
-    # The first percents say too little.
-    (($2 >= 10)) || return 0
-    local minutes=$((($1 * (100 - $2) / $2 + 59) / 60))
-    if ((minutes > 1)); then echo ", about $minutes minutes left"; else echo ', about a minute left'; fi
-}
-
-# show_build PRODUCT FILE [quick|optimised]: shows a build's time and errors, and saves its whole output in FILE. For the first
-# build of a kind, it also shows the time left.
+# show_build PRODUCT FILE: shows a build's time, its number of finished modules and its errors, and saves its whole output in FILE.
 show_build() {
-    local terminal='' piece line='' status began=$SECONDS shown=-1 seconds text left='' percent first=()
+    local terminal='' piece line='' status began=$SECONDS shown=-1 seconds text modules=0
     [[ ! -t 2 || ${TERM:-} == dumb ]] || terminal=yes
     : >"$2"
     while true; do
         seconds=$((SECONDS - began))
-        if [[ -n ${3:-} ]] && ((seconds / 5 != shown / 5)); then
-            # The pace is counted from the first progress on, without the fetching of packages.
-            percent=$(build_percent "$3" "$2")
-            ((${#first[@]} || percent == 0)) || first=("$seconds" "$percent")
-            ((${#first[@]} == 0 || first[1] == 100)) \
-                || left=$(time_left $((seconds - first[0])) $((100 * (percent - first[1]) / (100 - first[1]))))
-        fi
-        printf -v text 'building %s: %d:%02d so far%s' "$1" $((seconds / 60)) $((seconds % 60)) "$left"
+        printf -v text 'building %s: %d:%02d so far' "$1" $((seconds / 60)) $((seconds % 60))
+        ((modules == 0)) || text+=", modules done: $modules"
         if [[ $terminal ]]; then
             ((seconds == shown)) || write_over "$text" >&2
         elif ((shown < 0 || seconds / 60 != shown / 60)); then
@@ -265,6 +224,7 @@ show_build() {
         line+=$piece
         ((status <= 128)) || continue
         [[ -z $line ]] || printf '%s\n' "$line" >>"$2"
+        [[ ! $line =~ $module_pattern ]] || modules=$((modules + 1))
         if [[ $line == *'error: '* ]]; then
             [[ -z $terminal ]] || write_over '' >&2
             say "$line"

@@ -127,7 +127,7 @@ progress_of() {
         echo "$1 ($count passed)"
     elif count=$(grep -ac '^seed ends: ' "$output"); then
         echo "$1 ($count seeds)"
-    elif count=$(grep -acE '^\[[0-9/]+\] Compiling \w+ \S+\.swift' "$output"); then
+    elif count=$(grep -acE "$module_pattern" "$output"); then
         echo "$1 ($count modules)"
     else
         echo "$1"

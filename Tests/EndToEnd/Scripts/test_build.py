@@ -93,23 +93,15 @@ class Progress(BuildTest):
     def run_library(self, command):
         return self.shell(f"source Scripts/lib/common.sh; {command}")
 
-    def test_the_time_left_follows_the_pace_of_this_machine(self):
-        for seconds, percent, words in ((60, 5, ""), (60, 25, "3 minutes"), (240, 25, "12 minutes"), (600, 99, "a minute")):
-            self.assertEqual(self.run_library(f"time_left {seconds} {percent}"), words and f", about {words} left\n")
+    def test_it_counts_the_finished_modules_and_no_other_step(self):
+        (self.clone / "output").write_text("[1/9] Compiling Shard A.swift\n[2/9] Compiling bio.cc\n[3/9] Compiling Node B.swift\n[4/9] Linking\n")
+        # Outside a terminal it prints once a minute, so each line that it reads takes 15 seconds.
+        shown = self.run_library('read() { SECONDS=$((SECONDS + 15)); builtin read "$@"; }; show_build dmcheck log <output')
+        self.assertRegex(shown, r"\Abuilding dmcheck: 0:0\d so far\nbuilding dmcheck: 1:0\d so far, modules done: 2\n\Z")
 
-    def test_progress_counts_the_finished_modules_and_files(self):
-        output, percents = "", []
-        for lines in ("[1/9] Compiling ShardStore A.swift\n", "[2/9] Compiling bio.cc\n" * 100, "[3/9] Compiling Shard A.swift\n"):
-            output += lines
-            (self.clone / "log").write_text(output)
-            percents.append(int(self.run_library("build_percent quick log")))
-        self.assertEqual(percents[0], 0)
-        self.assertEqual(percents, sorted(set(percents)))
-
-    def test_every_module_that_progress_counts_exists(self):
-        names = self.run_library('echo "${module_shares[@]%%:*}" "${hot_modules[@]}"').split()
-        ours = [name for name in names if not name.startswith(("NIO", "ArgumentParser"))]
-        self.assertEqual([name for name in ours if not any(ROOT.glob(f"Sources/*/{name}"))], [])
+    def test_every_module_that_the_quick_build_optimises_exists(self):
+        names = self.run_library('echo "${hot_modules[@]}"').split()
+        self.assertEqual([name for name in names if not any(ROOT.glob(f"Sources/*/{name}"))], [])
 
     def test_an_error_that_arrives_in_pieces_is_shown_and_kept_whole(self):
         build = "echo first; printf 'a.swift: err'; sleep 1.5; printf 'or: no such module'"
