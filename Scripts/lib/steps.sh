@@ -2,14 +2,15 @@
 # The part of Scripts/test that runs steps, also side by side, and reports on them.
 #
 # A step has its files in the folder `log`: NAME.output from its start, and NAME.processor and NAME.result from its end. The
-# file `steps` lists the names. If `is_verbose` is set, each step's output is shown as it comes.
+# file `steps` lists the names, and each *.xml is a report of Swift Testing.
+# If `is_verbose` is set, each step's output is shown as it comes.
 
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/timing.sh"
 
 note_pattern='^note: see the findings of '
-# The lines of Swift Testing that count a test. Its last line, about the whole run, has the same form.
-passed_pattern=' Test ("|\w+\().* passed after ' failed_pattern=' Test ("|\w+\().* failed after '
+# Swift Testing's usual line for a test that has passed. It only shows the progress.
+passed_pattern=' Test ("|\w+\().* passed after '
 is_verbose='' terminal='' lanes=()
 
 begin_steps() {
@@ -148,13 +149,24 @@ show_progress() {
     done
 }
 
-# Adds up the tests of Swift Testing and of Python's unittest.
-count_tests() {
-    local passed failed
-    passed=$(cat "$log"/*.output | grep -acE "$passed_pattern|\.\.\. ok$") || true
-    failed=$(cat "$log"/*.output | grep -acE "$failed_pattern|^(FAIL|ERROR): test_") || true
-    echo "tests: $passed passed, $failed failed"
-}
+# Adds up the totals that Swift Testing and Python's unittest report. One test can have several failures.
+#
+# Swift Testing's report is not always XML: a message keeps its control characters, and after a crash it ends before its totals.
+# With Swift Build, each test target overwrites the report of the one before, so the count is too low.
+count_tests() (
+    shopt -s nullglob
+    awk '
+        function figure(name) { return match($0, name "=\"?[0-9]+") ? digits(substr($0, RSTART, RLENGTH)) : 0 }
+        function digits(text) { gsub(/[^0-9]/, "", text); return text }
+        /^<testsuites>/ { unfinished++ }
+        /^ *<testsuite / { unfinished--; tests += figure("tests") + figure("skipped") }
+        /^Ran [0-9]+ tests? in / { tests += $2 }
+        /^ *<testsuite |^(OK|FAILED) \(/ { skipped += figure("skipped"); failures += figure("failures") + figure("errors") }
+        END {
+            printf "tests: %d, skipped: %d, failures: %d\n", tests, skipped, failures
+            if (unfinished) print "groups of tests that ended early, and are not counted: " unfinished
+        }' "$log"/*.xml "$log"/*.output
+)
 
 show_times() {
     local idle milliseconds

@@ -13,8 +13,18 @@ import sys
 from machine import ROOT, MachineTest
 
 
+def report(*lines):
+    """A command for the program `tests`, which writes a report as Swift Testing does."""
+    lines = ['<?xml version="1.0" encoding="UTF-8"?>', "<testsuites>", *lines]
+    return f"""[[ $* =~ --xunit-output\\ ([^\\ ]+) ]] && printf '%s\\n' {shlex.join(lines)} >"${{BASH_REMATCH[1]}}" """
+
+
+def totals(tests, failures=0, skipped=0):
+    return f'  <testsuite name="TestResults" errors="0" tests="{tests}" failures="{failures}" skipped="{skipped}" time="0.5">'
+
+
 class ScriptTest(MachineTest):
-    PASSED = "echo '✔ Test good() passed after 1 second.'; echo '✔ Test run with 7 tests passed after 1 second.'"
+    PASSED = f"{report(totals(7))}; echo '✔ Test good() passed after 1 second.'; echo '✔ Test run with 7 tests passed after 1 second.'"
 
     def setUp(self):
         super().setUp()
@@ -31,11 +41,10 @@ class ScriptTest(MachineTest):
 
 
 class ShortRun(ScriptTest):
-    def test_it_shows_a_line_for_each_step_and_counts_the_tests(self):
+    def test_it_shows_a_line_for_each_step(self):
         steps, _, summary = self.shell("Scripts/test", CI="true").partition("\n== summary")
         names = ["build", "no warnings", "protocols and simulations", "unit tests", "check against the truth", "main job", "chaos"]
         self.assertCountEqual([re.sub(r" +passed +\d+ s, processor +\d+ s", "", line) for line in steps.splitlines()], names)
-        self.assertIn("\ntests: 2 passed, 0 failed\n", summary)
         self.assertIn("Scripts/test --all", summary)
 
     def test_it_shows_in_full_only_what_fails(self):
@@ -43,7 +52,6 @@ class ShortRun(ScriptTest):
         output = self.shell("Scripts/test", status=1)
         self.assertIn("1 is not 2", output)
         self.assertNotIn("good()", output)
-        self.assertIn("\ntests: 2 passed, 2 failed\n", output)
 
     def test_it_hides_an_argument_of_several_lines_and_nothing_after_it(self):
         lines = [
@@ -71,6 +79,22 @@ class ShortRun(ScriptTest):
         program, short, whole = re.sub(r"--(product|build-tests).*", "", (self.clone / "builds").read_text()).splitlines()
         self.assertEqual(short, program)
         self.assertNotEqual(whole, program)
+
+
+class Counts(ScriptTest):
+    def test_the_reports_of_all_groups_and_of_python_are_added_up(self):
+        self.add("tests", f"{self.PASSED}; {report(totals(100, failures=4, skipped=10))}; exit 1")
+        self.add("python3", "printf '%s\\n' 'Ran 9 tests in 0.1s' '' 'FAILED (failures=1, errors=2, skipped=3)'; exit 1")
+        self.assertIn("\ntests: 229, skipped: 23, failures: 11\ntime: ", self.shell("Scripts/test", status=1))
+
+    def test_a_group_that_has_crashed_is_named_as_not_counted(self):
+        self.add("tests", f"{self.PASSED}; [[ $* == *--no-parallel* ]] || {{ {report()}; exit 1; }}")
+        output = self.shell("Scripts/test", status=1)
+        self.assertIn("\ntests: 7, skipped: 0, failures: 0\ngroups of tests that ended early, and are not counted: 1\n", output)
+
+    def test_a_failed_build_still_has_a_summary(self):
+        (self.bin / "program").unlink()
+        self.assertRegex(self.shell("Scripts/test", status=1), r"\ntests: 0, skipped: 0, failures: 0\ntime: .*\ntest: failed: build\n")
 
 
 class Seeds(ScriptTest):
@@ -165,7 +189,7 @@ class Rules(ScriptTest):
 class Summary(ScriptTest):
     def test_the_tests_run_and_the_summary_names_what_was_left_out(self):
         summary = self.shell("Scripts/test --all").partition("== summary")[2]
-        self.assertIn("\ntests: 3 passed, 0 failed\n", summary)
+        self.assertIn("\ntests: 21, skipped: 0, failures: 0\n", summary)
         self.assertIn("left out: types of JavaScript (tsc)", summary)
         self.assertIn("left out: the pages in a browser", summary)
         self.assertNotIn("everything passed", summary)
