@@ -62,7 +62,7 @@ extension ClusterClient {
     /// As an operator: makes an invite for the first registration of one's own volunteer, if the cluster asks for one.
     func inviteIfNeeded(for id: String) async throws -> String? {
         let state: String? = try? await send(.client(id)).state
-        guard state ?? "unregistered" == "unregistered", try await send(.settings).enrollment as String? == "invite"
+        guard state ?? "unregistered" == "unregistered", try await send(.settings).enrollment == "invite"
         else { return nil }
         return try await send(.createInvite(uses: 1, expiresInSeconds: 600)).invite
     }
