@@ -258,11 +258,9 @@ extension Call {
 
     /// Erases a dataset's rows, and withdraws the tasks that nothing else asks for. Its accounts and their results stay.
     ///
-    /// The node answers `409` if the dataset has contacts or notes.
-    public static func deleteDataset(_ name: String) -> Self where Answer == Done { deleteDataset(name, force: false) }
-
-    /// The same, but with `force` it also erases contacts and notes. Other datasets then offer those people again.
-    public static func deleteDataset(_ name: String, force: Bool) -> Self where Answer == Done {
+    /// - Parameter force: Whether to erase contacts and notes too, so that other datasets offer those people again.
+    ///   Without it, the node answers `409` if the dataset has any.
+    public static func deleteDataset(_ name: String, force: Bool = false) -> Self where Answer == Done {
         Self(DeleteDataset(force: force), waitSeconds: secondsForAllRows) { $0.$name = name }
     }
 

@@ -15,14 +15,14 @@ package struct Export: APIOperation {
     @QueryItem(note: "if not given: dm on each platform for users, else all") package var service: ServiceName? = nil
     @QueryItem(note: "if not given: csv for accounts and do-not-contact, else ndjson") package var format:
         ExportFormat? = nil
-    @QueryItem(note: "if not given: follows for graphml, else users") package var what: ExportSubject? = nil
+    @QueryItem(note: "if not given: follows for graphml, else users") package var what: ExportContent? = nil
     @QueryItem(note: "if not given: the follows of now, and all relations, also closed ones") package var asOf:
         Timestamp? = nil
 }
 
 extension Call {
     /// The head of an export, whose answer is a stream.
-    package static func export(_ what: ExportSubject?, service: String?, format: ExportFormat, asOf: String?) -> Self
+    package static func export(_ what: ExportContent?, service: String?, format: ExportFormat, asOf: String?) -> Self
     where Answer == Done { Self(Export(format: format, what: what)) { ($0.$service, $0.$asOf) = (service, asOf) } }
 }
 
@@ -40,14 +40,7 @@ public enum ExportFormat: String, Hashable, Sendable, CaseIterable {
 public enum ExportContent: String, Hashable, Sendable, CaseIterable {
     /// Every user with its verdict.
     case users
-    /// Every relation as an edge with its times.
-    case relations
-}
-
-/// What the API can export. ``ExportContent`` cannot get a new case, because programs switch over it.
-package enum ExportSubject: String, Hashable, Sendable, CaseIterable {
-    case users
-    /// The history of each list, from its owner to the names in it.
+    /// The history of each list: an edge with its times, from the owner to each name in it.
     case relations
     /// Who follows whom, with one edge for each pair.
     case follows
@@ -57,13 +50,6 @@ package enum ExportSubject: String, Hashable, Sendable, CaseIterable {
     case doNotContact = "do-not-contact"
 
     package var usualFormat: ExportFormat { self == .accounts || self == .doNotContact ? .csv : .ndjson }
-
-    package init(_ content: ExportContent) {
-        switch content {
-        case .users: self = .users
-        case .relations: self = .relations
-        }
-    }
 }
 
 /// A line of an export.

@@ -17,32 +17,7 @@ package struct AddUsers: APIOperation {
     @QueryItem(note: "account ids that differ replace the stored ones") package var replaceAccountIDs = false
     @Field(.rows, note: "at most \(CommonLimits.usersPerRequest); a row that is wrong is an invalid row")
     package var users: [UserReference] = []
-    package var mark: ImportMark?
-}
-
-/// The tasks to create for added users: for one service, or for questions on each user's own platform. The default is
-/// the question `dm`.
-package struct ImportMark: Model {
-    @BodyText(note: "dm on each platform if not given") package var service: ServiceName? = nil
-    @Field(.length(1...100), note: "instead of service: dm, followings or followers, separated by commas")
-    package var ask: String? = nil
-    @BodyText package var priority: Lane? = nil
-
-    package static let schemaName: String = "Mark"
-    package init() {}
-
-    /// Returns `nil` if no option is given. The users of a streamed import then get no tasks.
-    package init?(service: String?, ask: String? = nil, priority: String?) {
-        guard service != nil || ask != nil || priority != nil else { return nil }
-        ($service, self.ask, $priority) = (service, ask, priority)
-    }
-
-    package init?(service: ServiceName?, ask: String?, lane: Lane?) {
-        guard service != nil || ask != nil || lane != nil else { return nil }
-        (self.service, self.ask, priority) = (service, ask, lane)
-    }
-
-    package init?(_ mark: Mark?) { self.init(service: mark?.service, priority: mark?.priority) }
+    package var mark: Mark?
 }
 
 extension Call {
@@ -53,14 +28,16 @@ extension Call {
     public static func addUsers(
         _ users: [UserReference], mark: Mark? = nil, replaceAccountIDs: Bool = false
     ) -> Self where Answer == ImportOutcome {
-        Self(AddUsers(replaceAccountIDs: replaceAccountIDs, users: users, mark: ImportMark(mark)))
+        Self(AddUsers(replaceAccountIDs: replaceAccountIDs, users: users, mark: mark))
     }
 
     /// The head of an import, whose body is a stream.
-    package static func importUsers(mark: ImportMark?, replaceAccountIDs: Bool) -> Self where Answer == ImportOutcome {
-        Self(
+    package static func importUsers(mark: Mark?, replaceAccountIDs: Bool) -> Self where Answer == ImportOutcome {
+        // A query cannot hold an empty mark, but a priority alone means the same.
+        let priority: String? = mark == Mark() ? Lane.normal.name : mark?.priority
+        return Self(
             AddUsers(ask: mark?.ask, replaceAccountIDs: replaceAccountIDs)
-        ) { ($0.$service, $0.$priority) = (mark?.$service, mark?.$priority) }
+        ) { ($0.$service, $0.$priority) = (mark?.service, priority) }
     }
 }
 
@@ -80,20 +57,28 @@ public struct UserReference: Model {
     }
 }
 
-/// How to mark users while adding them.
+/// The tasks to create for added users: for one service, or for questions on each user's own platform. The default is
+/// the question `dm`.
 public struct Mark: Model {
     /// The service to check them for.
-    @Field(.valid(.serviceName)) public var service = ""
+    @Field(.valid(.serviceName), note: "dm on each platform if not given") public var service: String? = nil
+    /// Instead of a service: questions such as `dm,followings`.
+    @Field(.length(1...100), note: "instead of service: dm, followings or followers, separated by commas")
+    public var ask: String? = nil
     /// `normal` (when left out) or `urgent`.
     @Field(.valid(.priority)) public var priority: String? = nil
 
     package init() {}
 
     /// Creates a mark.
-    public init(service: String, priority: String? = nil) {
+    public init(service: String? = nil, ask: String? = nil, priority: String? = nil) {
         self.service = service
+        self.ask = ask
         self.priority = priority
     }
+
+    /// `nil` if no option is given. The users of a streamed import then get no tasks.
+    package var unlessEmpty: Mark? { self == Mark() ? nil : self }
 }
 
 /// The result of adding users.

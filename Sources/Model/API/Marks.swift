@@ -42,28 +42,20 @@ package struct CountTasks: APIOperation {
 
 extension Call {
     /// Marks users to be checked.
-    public static func mark(_ users: UserSelection, service: String? = nil, priority: String? = nil) -> Self
-    where Answer == MarkOutcome { Self(MarkUsers(users: users)) { ($0.$service, $0.$priority) = (service, priority) } }
-
-    /// Marks users for questions such as `dm,followings`, each on its own platform. Give either them or a service.
-    public static func mark(_ users: UserSelection, service: String? = nil, ask: String?, priority: String? = nil)
-        -> Self
+    ///
+    /// - Parameter ask: Instead of a service: questions such as `dm,followings`, each on the user's own platform.
+    public static func mark(
+        _ users: UserSelection, service: String? = nil, ask: String? = nil, priority: String? = nil
+    ) -> Self
     where Answer == MarkOutcome {
         Self(MarkUsers(ask: ask, users: users)) { ($0.$service, $0.$priority) = (service, priority) }
     }
 
     /// Queues users to be checked again: either those named, or all whose verdict is older than an age.
+    ///
+    /// - Parameter ask: Instead of a service: questions such as `dm,followings`, each on the user's own platform.
     public static func recheck(
-        _ users: [String]? = nil, olderThanSeconds: Int? = nil, service: String? = nil, priority: String? = nil
-    ) -> Self where Answer == RecheckOutcome {
-        Self(RecheckUsers(users: users, olderThanSeconds: olderThanSeconds)) {
-            ($0.$service, $0.$priority) = (service, priority)
-        }
-    }
-
-    /// The same for questions such as `dm,followings`. Give either them or a service.
-    public static func recheck(
-        _ users: [String]? = nil, olderThanSeconds: Int? = nil, service: String? = nil, ask: String?,
+        _ users: [String]? = nil, olderThanSeconds: Int? = nil, service: String? = nil, ask: String? = nil,
         priority: String? = nil
     ) -> Self where Answer == RecheckOutcome {
         Self(

@@ -91,22 +91,16 @@ extension Call {
     }
 
     /// Ends a service's crawl. Its results stay, and the service stays usable.
-    public static func stopCrawl(service: String) -> Self where Answer == Service {
-        Self(StopCrawl()) { $0.$name = service }
-    }
-
-    /// The same, and these accounts are no seeds any more. If one of them is no seed, nothing changes.
-    public static func stopCrawl(service: String, forgetSeeds: [String]) -> Self where Answer == Service {
+    ///
+    /// - Parameter forgetSeeds: These accounts are no seeds any more. If one of them is no seed, nothing changes.
+    public static func stopCrawl(service: String, forgetSeeds: [String]? = nil) -> Self where Answer == Service {
         Self(StopCrawl(forgetSeeds: forgetSeeds)) { $0.$name = service }
     }
 
     /// Continues a service's crawl from its seeds and stored lists, as far as the present settings allow.
-    public static func discoverUsers(service: String) -> Self where Answer == Done {
-        Self(DiscoverUsers()) { $0.$name = service }
-    }
-
-    /// The same, but it reads a list again if that is older than this age.
-    public static func discoverUsers(service: String, olderThanSeconds: Int) -> Self where Answer == Done {
+    ///
+    /// - Parameter olderThanSeconds: A list that is older than this is read again.
+    public static func discoverUsers(service: String, olderThanSeconds: Int? = nil) -> Self where Answer == Done {
         Self(DiscoverUsers(olderThanSeconds: olderThanSeconds)) { $0.$name = service }
     }
 }

@@ -95,12 +95,9 @@ extension Call {
     }
 
     /// A user's record, now or at the time `asOf` (RFC 3339).
-    public static func user(_ screenName: String, asOf: String? = nil) -> Self where Answer == UserRecord {
-        Self(ShowUser()) { ($0.$screenName, $0.$asOf) = (screenName, asOf) }
-    }
-
-    /// The same. With `partial`, it is answered even if other shards are down; see ``UserRecord/missingShards``.
-    public static func user(_ screenName: String, asOf: String? = nil, partial: Bool) -> Self
+    ///
+    /// - Parameter partial: Whether it is answered even if other shards are down; see ``UserRecord/missingShards``.
+    public static func user(_ screenName: String, asOf: String? = nil, partial: Bool = false) -> Self
     where Answer == UserRecord { Self(ShowUser(partial: partial)) { ($0.$screenName, $0.$asOf) = (screenName, asOf) } }
 
     /// Everything that happened to a user, in order.

@@ -273,7 +273,7 @@ extension ClusterClient {
         _ pieces: Pieces, format: StreamFormat, mark: Mark?, replaceAccountIDs: Bool = false
     ) async throws(ClientError) -> Verbatim<ImportOutcome> where Pieces.Element == [UInt8] {
         try await importUsers(
-            pieces, format: format, .importUsers(mark: ImportMark(mark), replaceAccountIDs: replaceAccountIDs))
+            pieces, format: format, .importUsers(mark: mark, replaceAccountIDs: replaceAccountIDs))
     }
 
     package func importUsers<Pieces: AsyncSequence & Sendable>(
@@ -310,7 +310,7 @@ extension ClusterClient {
     public func export(
         _ what: ExportContent? = nil, service: String? = nil, format: ExportFormat, asOf: String? = nil
     ) async throws(ClientError) -> some AsyncSequence<[UInt8], any Error> & Sendable {
-        try await stream(.export(what.map(ExportSubject.init), service: service, format: format, asOf: asOf))
+        try await stream(.export(what, service: service, format: format, asOf: asOf))
     }
 
     /// Makes a call whose answer is a stream.

@@ -31,7 +31,7 @@ extension ServiceCommand {
         func run() async throws {
             if !forgetSeed.isEmpty { try await cluster.requireTaskReasons(for: "--forget-seed") }
             let service = try await cluster.answer(
-                to: forgetSeed.isEmpty ? .stopCrawl(service: name) : .stopCrawl(service: name, forgetSeeds: forgetSeed))
+                to: .stopCrawl(service: name, forgetSeeds: forgetSeed.isEmpty ? nil : forgetSeed))
 
             // The stop is in force, so a failure from here on is no error.
             let lost =
@@ -93,10 +93,7 @@ extension ServiceCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
-        private var order: Call<Done> {
-            olderThan.map { .discoverUsers(service: name, olderThanSeconds: $0.seconds) }
-                ?? .discoverUsers(service: name)
-        }
+        private var order: Call<Done> { .discoverUsers(service: name, olderThanSeconds: olderThan?.seconds) }
 
         func run() async throws {
             if olderThan != nil { try await cluster.requireTaskReasons(for: "--older-than") }

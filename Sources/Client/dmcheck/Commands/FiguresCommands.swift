@@ -90,7 +90,7 @@ struct ExportCommand: AsyncParsableCommand {
     var service: String?
 
     @Option(help: "What to write (default: users, or follows with --format graphml).")
-    var what: ExportSubject?
+    var what: ExportContent?
 
     @Option(help: "The output format (default: ndjson, or csv for accounts and do-not-contact).")
     var format: ExportFormat?
@@ -123,4 +123,4 @@ struct ExportCommand: AsyncParsableCommand {
 
 extension ExportFormat: ExpressibleByArgument {}
 
-extension ExportSubject: ExpressibleByArgument {}
+extension ExportContent: ExpressibleByArgument {}

@@ -27,7 +27,7 @@ struct UserUpload: Sendable {
     private static let usersPerCall: Int = 50_000
     private static let shownRejections: Int = 100
 
-    init(_ client: ClusterClient, mark: ImportMark? = nil, replacesIDs: Bool = false) {
+    init(_ client: ClusterClient, mark: Mark? = nil, replacesIDs: Bool = false) {
         self.client = client
         call = .importUsers(mark: mark, replaceAccountIDs: replacesIDs)
     }

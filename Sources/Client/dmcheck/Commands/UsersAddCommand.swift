@@ -87,8 +87,9 @@ struct UsersAddCommand: AsyncParsableCommand {
             return try await list.send(service: lane.service, cluster)
         }
         // A priority alone marks for `dm`, also on an older node.
-        let marking = ImportMark(
-            service: lane.service, ask: questions.ask, priority: lane.priority ?? (mark ? "normal" : nil))
+        let marking: Mark? = Mark(
+            service: lane.service, ask: questions.ask, priority: lane.priority ?? (mark ? "normal" : nil)
+        ).unlessEmpty
         let upload = try await cluster.connected { client in
             var upload = UserUpload(client, mark: marking, replacesIDs: replaceIds)
             if let source { try await upload.add(source) } else { try await upload.add(names: user) }

@@ -4,7 +4,7 @@ import CommandIO
 extension ExportCommand {
     /// Writes the export, and then says what it lacks.
     func write(_ call: Call<Done>, as format: ExportFormat) async throws {
-        let subject: ExportSubject = what ?? (format == .graphml ? .follows : .users)
+        let subject: ExportContent = what ?? (format == .graphml ? .follows : .users)
         var follows: FollowSearch? = asOf != nil && subject != .accounts ? FollowSearch(in: format) : nil
         let nameless: Int = try await cluster.connected { client in
             try await client.save(call) { piece in

@@ -203,4 +203,4 @@ extension RelationDirection: FieldWord {}
 extension TableFormat: FieldWord {}
 extension GraphFormat: FieldWord {}
 extension ExportFormat: FieldWord {}
-extension ExportSubject: FieldWord {}
+extension ExportContent: FieldWord {}

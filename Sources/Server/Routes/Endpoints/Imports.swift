@@ -42,7 +42,8 @@ extension Endpoints {
             headerRow: operation.headerRow)
         var options = ReadingOptions(purpose: .users, choices: choices, scratchFolder: environment.scratchFolder)
         options.isNDJSON = stream.isNDJSON
-        let mark = ImportMark(service: operation.service, ask: operation.ask, lane: operation.priority)
+        let mark: Mark? = Mark(service: operation.$service, ask: operation.ask, priority: operation.$priority)
+            .unlessEmpty
         var tally = ImportOutcome()
         var isPartlyStored = false
         /// The batch that is being stored.
@@ -53,7 +54,7 @@ extension Endpoints {
         do {
             try await call.run(AuthenticationCall(as: .operator))
             // A wrong question is refused before the file is read.
-            _ = try parts(of: [], service: mark?.service, ask: mark?.ask)
+            _ = try parts(of: [], service: operation.service, ask: operation.ask)
             var batch = ImportBatch()
             let layout = try await TableReader.read(stream.bytes, options) { _, rows in
                 for row in rows { batch.add(row) }
@@ -88,11 +89,12 @@ extension Endpoints {
     }
 
     /// Stores a batch. An empty one is sent too, to check the caller's permission and that the service exists.
-    private func store(_ batch: ImportBatch, _ operation: AddUsers, _ call: Call, _ mark: ImportMark?) async throws
+    private func store(_ batch: ImportBatch, _ operation: AddUsers, _ call: Call, _ mark: Mark?) async throws
         -> UserTally
     {
+        let lane: Lane = mark?.priority.flatMap { Lane(name: $0) } ?? .normal
         func send(_ users: [ShardMessages.UserReference], _ service: ServiceName?) async throws -> UserTally {
-            let marking = service.map { Marking(service: $0, lane: mark?.priority ?? .normal) }
+            let marking = service.map { Marking(service: $0, lane: lane) }
             return try await call.run(
                 AddUsersCall(users, mark: marking, replacingAccounts: operation.replaceAccountIDs))
         }
@@ -100,7 +102,8 @@ extension Endpoints {
         guard let mark else { return try await send(users, nil) }
         var sum = UserTally()
         var counted: Set<Platform> = []
-        for part in try parts(of: users.map(\.screenName), service: mark.service, ask: mark.ask) {
+        let service: ServiceName? = mark.service.flatMap { ServiceName($0) }
+        for part in try parts(of: users.map(\.screenName), service: service, ask: mark.ask) {
             let platforms = Set(part.users?.map(\.platform) ?? [])
             let positions = users.indices.filter { platforms.contains(users[$0].screenName.platform) }
             let stored = try await send(positions.map { users[$0] }, part.service)
