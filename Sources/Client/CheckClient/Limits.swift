@@ -67,8 +67,6 @@ package enum Limits {
     /// shows work that has come to another service just before. With the longest, a silent connection is still noticed
     /// within half a minute.
     static let idlePollSeconds: (first: Int, longest: Int) = (1, 10)
-    /// The longest poll for one of several services at a node that cannot watch the others.
-    static let unwatchedPollSeconds: Int = 2
     /// The shortest pause after a poll that the work of others has ended. It keeps below one request a second.
     static let falseAlarmPauseSeconds: Double = 1.5
     /// How long a poll waits for the connection, before it opens another: several round trips.
@@ -192,8 +190,7 @@ package enum Limits {
     /// The lease duration that built-in volunteers ask for. If a volunteer dies, its lease and the grace period end
     /// within 90 seconds.
     package static let shortLeaseSeconds: Int = 60
-    /// The longest time for which a user is set aside, and how long a volunteer remembers which fields an older node has
-    /// refused.
+    /// The longest time for which a user is set aside.
     static let memorySeconds: Double = 3600
     /// The maximum number of given-back users that a volunteer remembers for ``memorySeconds``.
     static let rememberedUsers: Int = 10_000

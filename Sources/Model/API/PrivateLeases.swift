@@ -20,9 +20,7 @@ package struct ReportPrivateResults: APIOperation {
 }
 
 extension Call {
-    package static func privateLease(allGroups: Bool) -> Self where Answer == PrivateGrant {
-        Self(RequestPrivateLease(allGroups: allGroups))
-    }
+    package static var privateLease: Call<PrivateGrant> { Call<PrivateGrant>(RequestPrivateLease(allGroups: true)) }
 
     package static func report(private lease: String, _ results: PrivateResults) -> Self where Answer == Done {
         Self(ReportPrivateResults(lease: lease, results: results))

@@ -99,7 +99,7 @@ extension HTTPProblem {
         HTTPProblem(slug: .unsupportedMediaType, detail: "This call takes \(expected.joined(separator: ", ")).")
     }
 
-    /// - Parameter rest: how the sentence "This client is throttled" goes on. Older clients look for that word.
+    /// - Parameter rest: how the sentence "This client is throttled" goes on.
     package static func throttled(_ rest: String, retryAfterSeconds: Int) -> HTTPProblem {
         var problem: HTTPProblem = rateLimited("This client is throttled \(rest)", retryAfterSeconds: retryAfterSeconds)
         problem.isThrottle = true

@@ -106,8 +106,7 @@ extension ClientError {
     /// Whether the cluster has throttled the client. The limit on requests per second has the same status.
     var isThrottle: Bool {
         guard case .refused(let problem) = self, problem.kind == .rateLimited else { return false }
-        // A node before 0.10.0 says it only in words.
-        return problem.throttled ?? (problem.detail?.contains("throttled") == true)
+        return problem.throttled == true
     }
 
     /// Whether the error is transient, so that a retry may succeed.

@@ -323,7 +323,7 @@ extension ClusterClient {
             let response: HTTPClientResponse = try await watched.wait {
                 try await download(call, at: route, over: pool, seconds: Limits.streamSeconds, endMark: mark)
             }
-            // A node of an earlier release sends no end mark.
+            // A proxy may drop the header that announces the end mark.
             return WholeBody(
                 body: response.body, mark: response.headers.contains(name: EndMark.field) ? Array(mark.utf8) : [],
                 call: watched, client: self)

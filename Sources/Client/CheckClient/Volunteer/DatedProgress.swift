@@ -33,7 +33,7 @@ package struct DatedProgress: Sendable {
 }
 
 extension ClusterClient {
-    /// The age is measured by the node's clock, unless the node is too old to show it.
+    /// The age is measured by the node's clock, if the answer shows it.
     package func datedProgress() async throws(ClientError) -> DatedProgress {
         let reply = try await exchange(.progress())
         return DatedProgress(reply.answer, ageSeconds: (reply.nodeTime ?? Date()).timeIntervalSince(reply.answer.at))

@@ -13,8 +13,8 @@ package final class PrivateWorker: Sendable {
     /// After so long a pause, a request may also wait for the end of the volunteer's long poll. A node asks a vouched
     /// client for a shorter one.
     private static let unhurriedPause: Duration = .seconds(5)
-    /// A node of an earlier release has no such work, and is asked again after this time.
-    private static let oldNodePause: Duration = .seconds(60)
+    /// After a lasting refusal, such as a quarantine, it asks again after this time.
+    private static let refusalPause: Duration = .seconds(60)
     /// The interval at which a lease on a group is renewed: a third of its duration.
     private static let renewal: Duration = .seconds(20)
     private static let reportAttempts: Int = 5
@@ -85,7 +85,7 @@ package final class PrivateWorker: Sendable {
             } catch {
                 // The client may not be registered yet. The ordinary volunteer reports any lasting error.
                 pause =
-                    error.isTransient || error.kind == .unauthenticated ? min(longer, .seconds(5)) : Self.oldNodePause
+                    error.isTransient || error.kind == .unauthenticated ? min(longer, .seconds(5)) : Self.refusalPause
             }
         } while (try? await Task.sleep(for: pause)) != nil
     }
@@ -93,11 +93,7 @@ package final class PrivateWorker: Sendable {
     private func askForWork(canWait: Bool) async throws(ClientError) -> PrivateGrant {
         let turn: ConnectionTurns.Turn? = canWait ? await client.turns.betweenPolls() : nil
         defer { turn?.finish() }
-        do { return try await client.send(.privateLease(allGroups: true)) } catch {
-            // A node of an earlier release does not know the parameter.
-            guard error.kind == .invalidRequest else { throw error }
-            return try await client.send(.privateLease(allGroups: false))
-        }
+        return try await client.send(.privateLease)
     }
 
     /// Ends the lease with whatever could be read.
@@ -136,14 +132,10 @@ package final class PrivateWorker: Sendable {
     }
 
     private func report(_ results: PrivateResults, on lease: PrivateLease) async throws {
-        var results: PrivateResults = results
         for attempt in 1... {
             do {
                 _ = try await client.send(.report(private: lease.id, results))
                 return
-            } catch .refused(let problem) where problem.field == "optedOut" && results.optedOut != nil {
-                // A node of an earlier release does not know the field.
-                results.optedOut = nil
             } catch {
                 guard error.isTransient, attempt < Self.reportAttempts else { throw error }
                 try await Task.sleep(for: .seconds(attempt))

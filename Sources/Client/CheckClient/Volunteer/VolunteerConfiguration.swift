@@ -69,7 +69,7 @@ package struct VolunteerConfiguration: Sendable {
 
     var declaredCapability: Capability { capability ?? platform?.capability ?? .volunteer(speed: speed) }
 
-    /// - Parameter stated: The direction that the cluster reports. An older node reports none.
+    /// - Parameter stated: The direction that the cluster reports.
     func direction(of service: String, stated: String?) -> ListDirection? {
         direction ?? stated.flatMap { ListDirection(rawValue: $0) } ?? ListDirection(service: service)
     }

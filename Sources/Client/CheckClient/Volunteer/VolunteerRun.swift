@@ -6,7 +6,7 @@ package struct VolunteerRun: Sendable {
     /// A client with the volunteer's credential. It must not wait and retry, because the volunteer schedules retries.
     let client: ClusterClient
     let profile: Profile
-    private let enrolment: Enrolment
+    private let registration: Registration
     let checker: any Checker
     private(set) var configuration: VolunteerConfiguration
     /// Saves the state for the next start. Returns whether that succeeded.
@@ -32,7 +32,8 @@ package struct VolunteerRun: Sendable {
             capability: configuration.declaredCapability,
             invite: invite ?? profile.invite)
         registration.displayName = displayName
-        enrolment = Enrolment(registration, of: profile.id, isByID: configuration.isByID, at: client)
+        if configuration.isByID { registration.capability?.byID = true }
+        self.registration = registration
         self.checker = checker
         self.configuration = configuration
         self.configuration.clientID = profile.id
@@ -113,7 +114,7 @@ package struct VolunteerRun: Sendable {
             switch call {
             case .register:
                 // The registration time is the node's current time.
-                let registered: Client = try await enrolment.register()
+                let registered: Client = try await client.send(.register(profile.id, registration))
                 let answer: VolunteerInput = .answer(id, .registered, nodeTime: registered.lastRegisteredAt)
                 await afterRegistering()
                 return answer
@@ -141,7 +142,6 @@ package struct VolunteerRun: Sendable {
                 let turn: ConnectionTurns.Turn? = isIdle ? await client.turns.forPoll() : nil
                 defer { turn?.finish() }
                 let reply = try await client.exchange(.lease(request, key: key))
-                await enrolment.catchUp(with: reply.answer.leases)
                 return .answer(id, .granted(reply.answer), nodeTime: reply.nodeTime)
             case .renew(let lease):
                 let reply = try await client.exchange(.renew(lease))

@@ -5,28 +5,25 @@ import Testing
 struct IdleVolunteerTests {
     @Test(
         "it makes far less than one call a second",
-        arguments: [(SimulatedCheckerKind.programForVerdicts, true, 65), (.bluesky, true, 80), (.bluesky, false, 315)])
-    func I24_idleCalls(kind: SimulatedCheckerKind, nodeWatchesOthers: Bool, inTenMinutes: Int) {
-        var plan = VolunteerPlan(kind, verdicts: 0)
-        plan.nodeWatchesOthers = nodeWatchesOthers
-        let simulation = VolunteerSimulation(plan)
+        arguments: [(SimulatedCheckerKind.programForVerdicts, 65), (.bluesky, 80)])
+    func I24_idleCalls(kind: SimulatedCheckerKind, inTenMinutes: Int) {
+        let simulation = VolunteerSimulation(VolunteerPlan(kind, verdicts: 0))
         simulation.run { simulation.seconds > 600 }
         #expect(simulation.audit.calls <= inTenMinutes)
         #expect(simulation.outcomes == [])
     }
 
     @Test(
-        "work for any of its services is leased at once, also in a crowd, and at an older node after one short poll",
-        arguments: [(true, 1.0, 0.3), (true, 30, 0.3), (false, 1, 2.3)], [nil, 3] as [Int?])
-    func I24_newWork(node: (watchesOthers: Bool, retrySeconds: Double, delay: Double), follows: Int?) {
+        "work for any of its services is leased at once, also in a crowd",
+        arguments: [1.0, 30], [nil, 3] as [Int?])
+    func I24_newWork(retrySeconds: Double, follows: Int?) {
         for arrival in stride(from: 0.7, to: 60, by: 5.3) {
             var plan = VolunteerPlan(.bluesky, verdicts: 0)
             plan.accounts = [SimulatedAccount(number: 0, follows: follows, addedAt: arrival)]
-            plan.nodeWatchesOthers = node.watchesOthers
-            plan.retrySeconds = node.retrySeconds
+            plan.retrySeconds = retrySeconds
             let simulation = VolunteerSimulation(plan)
             simulation.run { simulation.cluster.shown > 0 || simulation.seconds > 120 }
-            #expect(simulation.seconds - arrival < node.delay, "work that arrives after \(arrival) s")
+            #expect(simulation.seconds - arrival < 0.3, "work that arrives after \(arrival) s")
         }
     }
 

@@ -107,8 +107,6 @@ final class ModelCluster {
             ])
         case .listLeases: return .leases(leases.map(described))
         case .showLease(let id): return withLease(id) { .shown(described(leases[$0])) }
-        case .lease(let request, _) where request.watchOthers != nil && !plan.nodeWatchesOthers:
-            return Self.refusal("invalid-fields", 422)
         case .lease(let request, let key): return .granted(grant(request, key: key))
         case .renew(let id): return withLease(id, renew)
         case .report(let id, let report): return withLease(id) { .received(accept(report, at: $0)) }

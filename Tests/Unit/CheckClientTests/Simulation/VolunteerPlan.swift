@@ -69,10 +69,8 @@ struct VolunteerPlan {
     var answersInBatches = false
     /// Whether a program goes on after an account on which it fails, and reports that at its end, as `http:` does.
     var failsAtEnd = false
-    /// A node before 0.6.0 shows its clock only when a client registers.
+    /// Behind a proxy that drops the `Date` header, the node's clock shows only when a client registers.
     var nodeShowsClock = true
-    /// An older node refuses `watchOthers`.
-    var nodeWatchesOthers: Bool = true
     /// The pause that the node asks for when it has no work. It grows with the crowd.
     var retrySeconds: Double = 1
     /// That pause for the service of lists, if it has a crowd of its own.
@@ -123,7 +121,6 @@ struct VolunteerPlan {
             faultPercents[.lostShard] = .random(in: 1...Fault.lostShard.highestPercent, using: &random)
         }
         for place in accounts.indices { accounts[place].isListShort = random.happens(15) }
-        nodeWatchesOthers = random.happens(70)
     }
 
     private mutating func chooseSettings(using random: inout SplitMix64) {

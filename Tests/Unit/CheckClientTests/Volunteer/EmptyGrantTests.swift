@@ -46,15 +46,6 @@ struct EmptyGrantTests {
         #expect(world.waits == [wait])
     }
 
-    @Test(
-        "with an older node, the pause tells the reason",
-        arguments: [(1.0, VolunteerNotice.Wait.work), (7, .ownLimit), (600, .ownLimit)])
-    func pauses(seconds: Double, wait: VolunteerNotice.Wait) {
-        var world = VolunteerWorld.working()
-        world.answer(world.grant(retryAfter: seconds))
-        #expect(world.waits == [wait])
-    }
-
     @Test("a pause of its service is named")
     func paused() {
         var world = VolunteerWorld.working()

@@ -4,14 +4,12 @@ import Testing
 
 @Suite("A volunteer's flags and directions")
 struct FlagsAndDirectionTests {
-    @Test("flags are sent only under a lease that takes them", arguments: [true, nil])
-    func flags(takesFlags: Bool?) {
-        var lease = VolunteerWorld().lease("a", users: 1)
-        lease.takesFlags = takesFlags
-        var world = VolunteerWorld.working(holding: [lease])
+    @Test("a checker's flags are reported")
+    func flags() {
+        var world = VolunteerWorld.working(holding: [VolunteerWorld().lease("a", users: 1)])
         world.give(.found(run: "a", CheckResult(screenName: "a_0", verdict: .dm).flagged(["demo"])))
         world.endRun("a")
-        #expect(world.reports.flatMap(\.report.results).map(\.flags) == [takesFlags == true ? ["demo"] : []])
+        #expect(world.reports.flatMap(\.report.results).map(\.flags) == [["demo"]])
     }
 
     @Test("a checker may write its flags as a list or as one text", arguments: [#"["demo","a"]"#, #""demo a""#])
@@ -40,10 +38,10 @@ struct FlagsAndDirectionTests {
         var world = fans(direction: nil)
         let now = Date(timeIntervalSince1970: world.now)
         let users = [UserReference(screenName: "a.example")]
-        world.answer(
-            .leases([
-                Lease(id: "a", service: "fans", grantedAt: now, deadline: now + 300, users: users, maxConnections: 9)
-            ]))
+        var lease = Lease(
+            id: "a", service: "fans", grantedAt: now, deadline: now + 300, users: users, maxConnections: 9)
+        lease.direction = "followers"
+        world.answer(.leases([lease]))
         world.grantNothing()
         #expect(world.listJobs["a"]?.service.direction == .followers)
         #expect(

@@ -34,12 +34,11 @@ struct InterruptionTests {
         #expect(line.contains("dmcheck client vouch"))
     }
 
-    @Test("a throttle, during which it keeps asking whether it was reinstated", arguments: [true, false])
-    func throttle(hasField: Bool) throws {
+    @Test("a throttle, during which it keeps asking whether it was reinstated")
+    func throttle() throws {
         var world = VolunteerWorld.working()
-        let detail = hasField ? "Please wait." : "This client is throttled."
-        var problem = Problem(slug: "rate-limited", status: 429, detail: detail, retryAfterSeconds: 300)
-        if hasField { problem.throttled = true }
+        var problem = Problem(slug: "rate-limited", status: 429, detail: "Please wait.", retryAfterSeconds: 300)
+        problem.throttled = true
         for _ in 1...3 {
             world.answer(.failed(.refused(problem)))
             world.pass(15)

@@ -48,7 +48,7 @@ struct LeasedGroupsTests {
         #expect(end.optedOut == 1)
     }
 
-    @Test("the reports on one group have no field that an earlier release refuses")
+    @Test("the reports on one group do not number it")
     func lone() async throws {
         let (pages, end) = try await read(["quick"])
         #expect(pages.map(\.group) == [nil])

@@ -7,7 +7,7 @@ struct LeasingTests {
     @Test("an empty answer's Retry-After is honoured")
     func retryAfter() {
         var world = VolunteerWorld.working()
-        world.answer(world.grant(retryAfter: 30))
+        world.answer(world.grant(retryAfter: 30, reason: "capability"))
         world.pass(29)
         #expect(world.calls.isEmpty)
         world.pass(2)

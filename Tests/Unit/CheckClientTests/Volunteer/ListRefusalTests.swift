@@ -74,7 +74,7 @@ struct ListRefusalTests {
     @Test("it waits if the cluster only holds verdicts back", arguments: [5.0, 600])
     func rationed(seconds: Double) {
         var world: VolunteerWorld = refused()
-        world.answer(world.grant(retryAfter: seconds))
+        world.answer(world.grant(retryAfter: seconds, reason: "capability"))
         #expect(world.outcome == nil && refusals(in: world) == 1)
     }
 }

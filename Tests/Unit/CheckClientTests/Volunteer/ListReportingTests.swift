@@ -17,9 +17,9 @@ struct ListReportingTests {
         #expect(lists.outcomes == [.listed, .listed] && lists.world.volunteer.totals.accepted == 2)
     }
 
-    @Test("a checker's counts go on the last part, and only under a lease that takes them", arguments: [true, nil])
-    func counts(takesCounts: Bool?) throws {
-        var lists = ListWorld("ann", "bob", "eve", takesCounts: takesCounts)
+    @Test("a checker's counts go on the last part")
+    func counts() throws {
+        var lists = ListWorld("ann", "bob", "eve")
         let related: String = ListWorld.names(0..<600).map { #"{"screenName":"\#($0)"}"# }.joined(separator: ",")
         for text in [
             #"{"screenName":"ann","related":[\#(related)],"listSize":700,"hidden":90}"#,
@@ -29,8 +29,7 @@ struct ListReportingTests {
             lists.world.give(try #require(CheckerLine(text)).input(for: "a"))
         }
         lists.deliver()
-        let read: [String] = takesCounts == true ? ["-/-", "700/90", "2/-"] : ["-/-", "-/-", "-/-"]
-        #expect(lists.counts == read + ["200000/-"])
+        #expect(lists.counts == ["-/-", "700/90", "2/-", "200000/-"])
     }
 
     @Test("a checker may write parts and be silent between them for several lease lengths")

@@ -16,7 +16,7 @@ struct ListWorld {
         _ names: String..., on platform: PlatformTerms? = nil, service: String = "followers",
         direction: ListDirection? = nil, accountID: String? = nil, maxConnections: Int = 100_000,
         nextParts: [String: Int] = [:], limit: Int? = nil, perDay: Int? = nil,
-        saved: SavedWork = SavedWork(leases: ["a"]), takesCounts: Bool? = true
+        saved: SavedWork = SavedWork(leases: ["a"])
     ) {
         (users, isConcurrent) = (names.count, platform?.requestsInFlight ?? 1 > 1)
         world.volunteer = Volunteer(
@@ -29,11 +29,10 @@ struct ListWorld {
             world.answer(.services([OfferedService(name: service, schema: "users", platform: platform.name)]))
         }
         let now = Date(timeIntervalSince1970: world.now)
-        var lease = Lease(
+        let lease = Lease(
             id: "a", service: service, grantedAt: now, deadline: now + 300,
             users: names.map { UserReference(screenName: $0, accountID: accountID) }, maxConnections: maxConnections,
             nextParts: nextParts)
-        (lease.takesFlags, lease.takesIDs, lease.takesCounts) = (true, true, takesCounts)
         world.answer(.leases([lease]))
     }
 

@@ -189,17 +189,6 @@ struct PaceKeepingTests {
         #expect(abs(stated / (job.seconds - then) - 1) < 0.3 && job.reported == 100)
     }
 
-    @Test("an older node is asked without the fields that it refuses")
-    func olderNode() {
-        var world = Job(1, bucket: 1).world
-        world.answer(.registered)
-        world.answer(.services([]))
-        world.answer(.leases([]))
-        #expect(world.leaseRequests.first?.request.leaseSeconds == 60)
-        world.answer(VolunteerWorld.refusal("invalid-fields", 422), to: .lease)
-        #expect(world.leaseRequests.map(\.request.leaseSeconds) == [nil] && world.outcome == nil)
-    }
-
     @Test("a user that it had to give back is not looked up again, and asking for such leases slows down")
     func offeredAgain() {
         var world = VolunteerWorld.working()

@@ -179,7 +179,8 @@ struct PlatformWorkTests {
         var world = VolunteerWorld.on(.bluesky)
         for service in ["sky", "follows", "press"] {
             #expect(world.askedServices == [service])
-            world.answer(world.grant(retryAfter: service == "sky" ? 5 : 1))
+            world.answer(
+                service == "sky" ? world.grant(retryAfter: 5, reason: "capability") : world.grant(retryAfter: 1))
         }
         for _ in 1...4 {
             #expect(world.askedServices.isEmpty)

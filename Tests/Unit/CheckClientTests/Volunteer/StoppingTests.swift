@@ -34,7 +34,7 @@ struct StoppingTests {
     @Test("without leases it exits at once")
     func nothingHeld() {
         var world = VolunteerWorld.working()
-        world.answer(world.grant(retryAfter: 30))
+        world.answer(world.grant(retryAfter: 30, reason: "capability"))
         world.give(.stop)
         #expect(world.outcome == .stopped)
     }

@@ -49,7 +49,7 @@ struct VolunteerRunTests {
 
     @Test("it registers, takes a lease, checks its users, reports them, and stops when asked")
     func wholeLife() async throws {
-        let life = try await run { request in
+        let life = try await run(isByID: true) { request in
             switch (request.method, request.target) {
             case ("PUT", _): .json(201, Self.client)
             case ("GET", "/v1/leases"): .json(200, #"{"items":[],"nextCursor":null}"#)
@@ -67,7 +67,7 @@ struct VolunteerRunTests {
         #expect(life.outcome == .stopped)
         let registration = try #require(life.requests.first)
         #expect(registration.target == "/v1/clients/\(Self.profile().id)")
-        #expect(registration.body.contains(#""capability":{"usersPerWindow":180,"windowSeconds":9}"#))
+        #expect(registration.body.contains(#""capability":{"byID":true,"usersPerWindow":180,"windowSeconds":9}"#))
         let reports = life.requests.filter { $0.target.hasSuffix("/results") }
         #expect(reports.count == 1)
         #expect(
@@ -79,27 +79,6 @@ struct VolunteerRunTests {
             })
     }
 
-    @Test(
-        "it does without byID at an older node, and offers it again when a lease takes ids", arguments: [false, true])
-    func olderNode(isUpgraded: Bool) async throws {
-        let lease = isUpgraded ? #"{"takesIDs":true,"# + Self.lease.dropFirst() : Self.lease
-        let life = try await run(isByID: true) { request in
-            switch (request.method, request.target) {
-            case ("PUT", _): request.body.contains("byID") ? .problem("invalid-fields", 422) : .json(201, Self.client)
-            case ("GET", "/v1/leases"): .json(200, #"{"items":[],"nextCursor":null}"#)
-            case ("POST", "/v1/leases"):
-                .json(200, #"{"requested":1,"granted":1,"cap":10,"outstanding":1,"leases":["# + lease + "]}")
-            default:
-                .json(200, #"{"accepted":2,"replayed":0,"discarded":0,"rejected":[],"remaining":0,"state":"done"}"#)
-            }
-        } stopping: { request in
-            request.target.hasSuffix("/results")
-        }
-        #expect(life.outcome == .stopped)
-        let offers = life.requests.filter { $0.method == "PUT" }.map { $0.body.contains("byID") }
-        #expect(offers.prefix(3) == (isUpgraded ? [true, false, true] : [true, false]))
-    }
-
     @Test("after a restart it continues its lease")
     func F5_goesOn() async throws {
         let life = try await run { request in
@@ -107,7 +86,10 @@ struct VolunteerRunTests {
             case ("PUT", _): .json(200, Self.client)
             case ("GET", "/v1/leases"): .json(200, #"{"items":["# + Self.lease + #"],"nextCursor":null}"#)
             case ("POST", "/v1/leases"):
-                .json(200, #"{"requested":1,"granted":0,"cap":10,"outstanding":1,"leases":[],"retryAfterSeconds":60}"#)
+                .json(
+                    200,
+                    #"{"requested":1,"granted":0,"cap":10,"outstanding":1,"leases":[],"retryAfterSeconds":60,"reason":"capability"}"#
+                )
             default:
                 .json(200, #"{"accepted":2,"replayed":0,"discarded":0,"rejected":[],"remaining":0,"state":"done"}"#)
             }

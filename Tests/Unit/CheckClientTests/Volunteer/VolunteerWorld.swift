@@ -146,9 +146,14 @@ struct VolunteerWorld {
             users: (0..<count).map { UserReference(screenName: "\(id)_\($0)") })
     }
 
-    func grant(_ leases: Lease..., retryAfter: Double? = nil, cap: Int = 10) -> VolunteerAnswer {
-        .granted(
-            Grant(leases: leases, requested: 1, cap: cap, outstanding: leases.count, retryAfterSeconds: retryAfter))
+    /// - Parameter reason: what the node says if there are no leases.
+    func grant(_ leases: Lease..., retryAfter: Double? = nil, reason: String = "noWork", cap: Int = 10)
+        -> VolunteerAnswer
+    {
+        var grant = Grant(
+            leases: leases, requested: 1, cap: cap, outstanding: leases.count, retryAfterSeconds: retryAfter)
+        if leases.isEmpty { grant.reason = reason }
+        return .granted(grant)
     }
 
     static func refusal(_ slug: String, _ status: Int, retryAfter: Double? = nil) -> VolunteerAnswer {

@@ -30,10 +30,6 @@ struct HeldLease: Sendable {
     let service: String
     /// Set if the service has the schema `users`.
     let listService: ListService?
-    /// Whether every node that may get its reports knows flags.
-    private let takesFlags: Bool
-    private let takesIDs: Bool
-    private let takesCounts: Bool
     /// The folded names of the users whose profile the cluster wants.
     private let wantedProfiles: Set<String>
     var term: LeaseTerm
@@ -79,9 +75,6 @@ struct HeldLease: Sendable {
     ) {
         id = lease.id
         service = lease.service
-        takesFlags = lease.takesFlags == true
-        takesIDs = lease.takesIDs == true
-        takesCounts = lease.takesCounts == true
         wantedProfiles = Set(lease.users.lazy.filter { $0.wantsProfile == true }.map { $0.screenName.lowercased() })
         listService = lease.maxConnections.map {
             ListService(name: lease.service, direction: direction, maxConnections: Int($0))
@@ -440,12 +433,8 @@ extension HeldLease {
     /// The results of the report that is being sent, in the form that the cluster takes.
     private var reportedResults: [CheckResult] {
         reporting.map { row in
-            var result: CheckResult = takesFlags ? row.result : row.result.flagged([])
+            var result: CheckResult = row.result
             result.profile = wanted(result.profile, of: result.screenName)
-            if !takesCounts { result = result.withoutCounts }
-            guard !takesIDs else { return result }
-            (result.currentName, result.details["listSize"]) = (nil, nil)
-            result.list?.related.removeAll { $0.accountID != nil && ScreenName($0.screenName)?.isID != false }
             return result
         }
     }

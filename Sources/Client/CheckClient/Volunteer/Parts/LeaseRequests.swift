@@ -28,10 +28,6 @@ struct LeaseRequests: Sendable {
     private var waitsAtCap: Bool = false
     /// See ``ServiceRotation/Pause/endsWhenIdle``.
     private var pauseEndsWhenIdle: Bool = false
-    /// Until this time, requests omit the fields that an older node has refused.
-    private var omitsNewFieldsUntil: Double = 0
-    /// The same for `watchOthers`, which is newer than those.
-    private var omitsWatchingUntil: Double = 0
     /// Why the cluster gives no more leases. It is never reset.
     private(set) var finalRefusal: String?
 
@@ -48,10 +44,6 @@ struct LeaseRequests: Sendable {
     func isDue(mayIdle: Bool, in agenda: inout Agenda) -> Bool {
         (mayIdle && pauseEndsWhenIdle) || agenda.isDue(attempts.readyAt)
     }
-
-    func maySendNewFields(now: Double) -> Bool { now >= omitsNewFieldsUntil }
-
-    func mayWatchOthers(now: Double) -> Bool { maySendNewFields(now: now) && now >= omitsWatchingUntil }
 
     /// The wait of the pending request, whose answer has just come. The node's clock may run a little faster.
     func wait(endingAt now: Double) -> Wait {
@@ -115,22 +107,6 @@ struct LeaseRequests: Sendable {
         attempts.retry(after: error, in: &agenda)
     }
 
-    /// An older node refuses a field that it does not know. Returns whether that may be the error's cause.
-    mutating func omitNewFields(after error: ClientError, now: Double) -> Bool {
-        guard [.invalidRequest, .invalidFields].contains(error.kind), let request = pending?.request else {
-            return false
-        }
-        if request.watchOthers != nil {
-            omitsWatchingUntil = now + Limits.memorySeconds
-        } else if request.hasNewFields {
-            omitsNewFieldsUntil = now + Limits.memorySeconds
-        } else {
-            return false
-        }
-        finish()
-        return true
-    }
-
     /// The same key would bring back leases that have ended with the old registration.
     mutating func noteNewRegistration() {
         if !isUnderWay { pending = nil }
@@ -139,8 +115,4 @@ struct LeaseRequests: Sendable {
     mutating func stop(after error: ClientError) {
         finalRefusal = "the cluster gives this volunteer no more leases: \(error)"
     }
-}
-
-extension LeaseRequest {
-    fileprivate var hasNewFields: Bool { leaseSeconds != nil || maxUsers != nil }
 }

@@ -27,8 +27,8 @@ struct LeaseTerm: Sendable {
     }
 
     mutating func noteRenewal(until stated: Double, now: Double) {
-        // The node has just renewed the lease. If it still seems over, the clocks disagree: a node of an earlier
-        // release does not show that its clock was set back. Renewing it again would change nothing.
+        // The node has just renewed the lease. If it still seems over, the clocks disagree: a proxy can hide that
+        // the node's clock was set back. Renewing it again would change nothing.
         let renewed = stated > now + Limits.firstPauseSeconds ? stated : now + length
         renewal.succeeded()
         renewal.pause(Limits.firstPauseSeconds, now: now)
@@ -49,7 +49,7 @@ struct LeaseTerm: Sendable {
     /// Sets the deadline, and schedules a renewal after two thirds of the remaining time. A short lease is renewed
     /// after one third, so that it outlasts a minute without a node.
     private mutating func extend(to deadline: Double, now: Double) {
-        // A node before 0.6.0 does not show that its clock was set forward.
+        // A proxy that replaces the `Date` header hides that the node's clock was set forward.
         self.deadline = min(deadline, now + max(length, Double(Limits.shortLeaseSeconds)))
         let left: Double = max(0, self.deadline - now)
         renewAt = now + left * (left < Double(2 * Limits.shortLeaseSeconds) ? 1 : 2) / 3

@@ -29,8 +29,6 @@ struct ServiceRotation: Sendable {
     private var leftOut: Set<String> = []
     /// The services that the cluster has listed, or whose work has caused a listing.
     private var known: Set<String> = []
-    /// The directions that the cluster has listed, by service. A lease from an older node has none.
-    private var directions: [String: String] = [:]
     /// The services that are known to have the schema `users`.
     private var listServices: Set<String> = []
     /// Once it is `false`, none of `listServices` is among `names`.
@@ -46,7 +44,7 @@ struct ServiceRotation: Sendable {
     var isNextForLists: Bool { next.map(listServices.contains) ?? false }
 
     func direction(of lease: Lease) -> ListDirection? {
-        configuration.direction(of: lease.service, stated: lease.direction ?? directions[lease.service])
+        configuration.direction(of: lease.service, stated: lease.direction)
     }
 
     /// Whether all services but the next have just been without work.
@@ -162,7 +160,6 @@ struct ServiceRotation: Sendable {
         listing.pause(Limits.serviceListingSeconds, now: agenda.now)
         guard let platform = configuration.platform else { return nil }
         known.formUnion(offered.map(\.name))
-        for service in offered { directions[service.name] = service.direction }
         listServices = Set(offered.filter { $0.schema == "users" }.map(\.name))
         if let wanted = configuration.service {
             names = [wanted]
@@ -185,7 +182,8 @@ struct ServiceRotation: Sendable {
         return nil
     }
 
-    /// Why a platform's checker cannot serve the service that its user has named. An older node offers none.
+    /// Why a platform's checker cannot serve the service that its user has named. If none is offered, the request for a
+    /// lease will say why.
     private func obstacle(to name: String, among offered: [OfferedService], on platform: PlatformTerms) -> String? {
         if let service = offered.first(where: { $0.name == name }) { return obstacle(to: service, on: platform) }
         guard !offered.isEmpty else { return nil }

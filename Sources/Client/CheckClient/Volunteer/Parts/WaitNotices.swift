@@ -130,12 +130,8 @@ struct WaitNotices: Sendable {
 }
 
 extension Grant {
-    /// Why it is empty. For an older node, only the length of the pause tells a limit from a lack of work.
-    var emptyReason: Reason {
-        if let known = reason.flatMap(Reason.init) { return known }
-        if outstanding >= cap { return .cap }
-        return retryAfterSeconds ?? 0 > Limits.idleRetrySeconds ? .capability : .noWork
-    }
+    /// Why it brings no new lease. A grant that only repeats held leases has no reason.
+    var emptyReason: Reason { reason.flatMap(Reason.init) ?? (outstanding >= cap ? .cap : .noWork) }
 
     /// Whether it is empty for lack of work, and not because of a limit on this client.
     var lacksWork: Bool {

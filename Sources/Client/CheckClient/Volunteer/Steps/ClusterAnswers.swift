@@ -43,7 +43,7 @@ extension Volunteer {
             retry(call, after: error)
             freeWorker(from: lease)
         case _ where error.isTransient: retry(call, after: error)
-        // An older node does not have this call.
+        // The request for a lease follows, and its refusal is explained to the user.
         case .listServices: chooseServices(from: [])
         case .showLease(let lease): leases.endInquiry(about: lease)
         case .renew(let lease) where error.kind == .conflict: leases.change(lease) { $0.term.stopRenewing() }

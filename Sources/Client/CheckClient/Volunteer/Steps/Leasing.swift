@@ -25,15 +25,11 @@ extension Volunteer {
 
     /// How long the next request may wait for work.
     private var waitSeconds: Int {
-        let hasOthers = services.names.count > 1
-        if mayIdle, let seconds = services.idleSeconds {
-            let seesAllWork = !hasOthers || requests.mayWatchOthers(now: agenda.now)
-            return seesAllWork ? seconds : min(seconds, Limits.unwatchedPollSeconds)
-        }
+        if mayIdle, let seconds = services.idleSeconds { return seconds }
 
         // A wait would keep the volunteer from learning that only list tasks are waiting.
         guard listRefusal.reason == nil, !isBusy else { return 0 }
-        guard hasOthers else { return Limits.leaseWaitSeconds }
+        guard services.names.count > 1 else { return Limits.leaseWaitSeconds }
         return mayIdle && services.isAtEndOfEmptyRound ? Limits.idlePollSeconds.first : 0
     }
 
@@ -51,15 +47,11 @@ extension Volunteer {
         let (count, users) = demand
         var request = LeaseRequest(service: services.next, count: count, waitSeconds: waitSeconds)
         if configuration.onlyConfirms { request.onlyConfirm = true }
-        if requests.maySendNewFields(now: agenda.now) {
-            request.leaseSeconds = configuration.leaseSeconds
-            request.maxUsers = users
-            let inHand = leases.withoutStranded(now: agenda.now)
-            spending.fit(&request, isForLists: services.isNextForLists, beside: inHand, now: agenda.now)
-        }
-        if waitSeconds > 0, services.names.count > 1, requests.mayWatchOthers(now: agenda.now) {
-            request.watchOthers = true
-        }
+        request.leaseSeconds = configuration.leaseSeconds
+        request.maxUsers = users
+        let inHand = leases.withoutStranded(now: agenda.now)
+        spending.fit(&request, isForLists: services.isNextForLists, beside: inHand, now: agenda.now)
+        if waitSeconds > 0, services.names.count > 1 { request.watchOthers = true }
         requests.send(request, isIdlePoll: mayIdle && services.idleSeconds != nil, in: &agenda)
     }
 
@@ -106,7 +98,6 @@ extension Volunteer {
     mutating func leasingFailed(_ error: ClientError) {
         // The outcome is unknown. If a lease was granted, it will expire.
         if isStopping, error.isTransient { return requests.finish() }
-        if requests.omitNewFields(after: error, now: agenda.now) { return }
 
         if error.isThrottle, let seconds = error.retryAfter {
             // It asks again earlier, because an operator may lift the throttle. That does not count against the client.
