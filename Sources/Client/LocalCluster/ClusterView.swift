@@ -33,7 +33,7 @@ package struct ClusterView: Decodable, Sendable {
 
     package let members: [Member]
     package let shards: [Shard]
-    /// Older releases send none of these three.
+    /// `nil` if no member has a zone.
     package let zones: [Zone]?
     package let status: String?
     package let survivesFailures: Int?

@@ -66,7 +66,7 @@ package struct Backup: Model {
     package var shards = 0
     /// The registry's image. It has the keys that the shards depend on, but not those of the authority or of gossip.
     package var registry = ""
-    /// For each dataset's name, a number that changes when the dataset is replaced. Nodes before 0.7.0 leave it out.
+    /// For each dataset's name, a number that changes when the dataset is replaced. Backups from before 0.7.0 lack it.
     @Always package var datasets: [String: Int]? = nil
 
     package static let schemaNote =
@@ -74,12 +74,11 @@ package struct Backup: Model {
         + "shards in their order; if a number has changed, the copies may lack that dataset"
     package init() {}
 
-    /// The datasets that were replaced between this manifest and a later one; `nil` if one of them does not say.
+    /// The datasets that were replaced between this manifest and a later one.
     ///
     /// The shards that were copied meanwhile hold neither form of such a dataset whole.
-    package func datasetsReplaced(by later: Backup) -> [String]? {
-        guard let before = datasets, let after = later.datasets else { return nil }
-        return before.filter { name, number in after[name, default: number] != number }.keys.sorted()
+    package func datasetsReplaced(by later: Backup) -> [String] {
+        (datasets ?? [:]).filter { name, number in (later.datasets?[name] ?? number) != number }.keys.sorted()
     }
 }
 

@@ -47,8 +47,8 @@ public struct Invite: Model {
     @Always public var id: String? = nil
     /// The code to send in a registration's `invite` field.
     public var invite = ""
-    /// The addresses, the authority's fingerprint and the invite, for `dmcheck work` or a browser. Older nodes send none.
-    @Always public var link: String? = nil
+    /// The addresses, the authority's fingerprint and the invite, for `dmcheck work` or a browser.
+    public var link: String = ""
     /// When it ends, RFC 3339.
     @Field(.valid(.time)) public var expiresAt = ""
     /// Whether the link's address is one that only the node's own machine reaches.

@@ -271,18 +271,11 @@ class ReplacedDataset(BackupTest):
         self.assertIn("nothing was saved", backup.stderr)
         self.assertEqual(list(file.parent.iterdir()), [])
 
-    def test_a_file_from_a_node_of_an_earlier_release_starts_again(self):
-        file = self.new_path()
-        with self.restored(self.start) as node:
-            backup = back_up(node, file, SHARDS, once(lambda: replace(node)), as_before_0_7=True)
-        self.assertIn("starting again", backup.stderr)
-        self.assertEqual(json.loads(succeed("restore", file, "--check", "--json").stdout)["droppedDatasets"], [])
-
     def test_an_earlier_backup_opens_and_names_what_it_lacks(self):
         file, data, scratch = self.new_path(), self.new_path(), self.new_path().parent
         with self.restored(self.start) as node:
             backup = back_up(node, file, SHARDS, lambda: replace(node), into_pipe=True, as_before_0_7=True)
-        self.assertIn("verify the backup with dmcheck restore --check", backup.stderr)
+        self.assertEqual(backup.returncode, 0, backup.stderr)
         for words in ((file, "--check"), ("-", "--check"), (file, "--data", data)):
             with self.subTest(words), file.open() as content:
                 run = succeed("restore", *words, "--json", stdin=content, TMPDIR=str(scratch))

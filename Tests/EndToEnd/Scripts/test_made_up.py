@@ -104,11 +104,3 @@ class MadeUpRows(unittest.TestCase):
         self.assertEqual(counts["leftOut"], self.node.call("GET", f"/v1/datasets/first/view?{query}")["leftOut"])
         said = succeed("dataset", "export", "first", "--only", "dm", "--not-contacted", *self.access).stderr
         self.assertIn("3 rows contacted, 3 rows contacted in another dataset, 2 rows flagged doNotContact, 1 row flagged doubtful", said)
-
-    def test_a_node_that_does_not_know_the_counts_is_asked_in_the_earlier_way(self):
-        make_up_bucket(self.node, 7)
-        exchange = self.node.exchange
-        self.node.exchange = lambda method, path, *rest: exchange(method, path.replace("counts=true", "counts=unknown"), *rest)
-        exported = succeed("dataset", "export", "people", *self.access)
-        self.assertEqual(len(exported.stdout.splitlines()), 41)
-        self.assertRegex(exported.stderr, "(?s)20 rows are made up.*client revert 7")

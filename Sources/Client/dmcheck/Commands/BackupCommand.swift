@@ -69,10 +69,7 @@ struct BackupCommand: AsyncParsableCommand {
             Terminal.endProgress()
 
             let replaced = manifest.datasetsReplaced(by: try await source.manifest())
-            let bytes = replaced?.first == nil ? try writer.finish() : 0
-            guard let dataset = try (replaced ?? discardIfIncomplete(file)).first else {
-                return (manifest, file, bytes)
-            }
+            guard let dataset = replaced.first else { return (manifest, file, try writer.finish()) }
 
             attemptsLeft -= 1
             let reason = "the dataset \(dataset) was replaced during the backup"
@@ -84,29 +81,10 @@ struct BackupCommand: AsyncParsableCommand {
         }
     }
 
-    /// A node before 0.7.0 does not say which datasets were replaced. So this looks into the file, and returns those that
-    /// it lacks.
-    private func discardIfIncomplete(_ file: String) throws -> [String] {
-        let isRegularFile =
-            (try? URL(filePath: file).resourceValues(forKeys: [.isRegularFileKey]))?.isRegularFile == true
-        guard file != "-", isRegularFile,
-            case .success(let lacking) = try BackupInspection(of: file, scratch: NSTemporaryDirectory()).droppedDatasets
-        else {
-            Terminal.printError(
-                "dmcheck: warning: a node of an earlier release cannot tell whether a dataset was replaced during "
-                    + "the backup; verify the backup with dmcheck restore --check")
-            return []
-        }
-        if !lacking.isEmpty { try FileManager.default.removeItem(atPath: file) }
-        return lacking
-    }
-
     private func note(at client: ClusterClient) async {
         do {
             _ = try await client.send(.noteBackup)
         } catch {
-            // A cluster of an earlier release has no such metric.
-            if case .refused(let problem) = error, [404, 405, 409].contains(problem.status) { return }
             Terminal.printError(
                 "dmcheck: warning: the backup is complete, but the metric of the last backup is not updated: \(error.inWords)"
             )

@@ -48,16 +48,13 @@ struct ClientListCommand: AsyncParsableCommand {
         }
     }
 
-    /// The number of clients in each state, if they are many and the node can list only those that are wanted.
+    /// The number of clients in each state, if they are many and a call can list only those that are wanted.
     private func totalsOfCrowd(wanting states: [ClientRoster.State], at connection: ClusterClient) async throws
         -> [String: Int]?
     {
         guard !states.isEmpty, states.allSatisfy({ $0 == .quarantined || $0 == .throttled }) else { return nil }
         let totals: [String: Int] = try await connection.send(.stats).clientsByState
-        guard totals.values.reduce(0, +) > CommonLimits.pageItems else { return nil }
-        // An older node refuses the call.
-        let trial: Page<Client>? = try? await connection.send(.sanctionedClients.asking("limit", 1))
-        return trial == nil ? nil : totals
+        return totals.values.reduce(0, +) > CommonLimits.pageItems ? totals : nil
     }
 
     /// - Parameter totals: `nil` if the roster has all clients.

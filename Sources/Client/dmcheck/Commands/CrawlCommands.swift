@@ -29,7 +29,6 @@ extension ServiceCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            if !forgetSeed.isEmpty { try await cluster.requireTaskReasons(for: "--forget-seed") }
             let service = try await cluster.answer(
                 to: .stopCrawl(service: name, forgetSeeds: forgetSeed.isEmpty ? nil : forgetSeed))
 
@@ -96,7 +95,6 @@ extension ServiceCommand {
         private var order: Call<Done> { .discoverUsers(service: name, olderThanSeconds: olderThan?.seconds) }
 
         func run() async throws {
-            if olderThan != nil { try await cluster.requireTaskReasons(for: "--older-than") }
             guard !cluster.json else { return try await cluster.perform(order, "") }
             Terminal.output(try await cluster.connected(discover))
         }
@@ -112,8 +110,7 @@ extension ServiceCommand {
 
             // The node waits a few seconds with counts that would show no work while discovery is busy.
             let discovery = try await client.send(.counts(service: name)).discovery
-            // An older node does not say whether the crawl runs.
-            let isRunning = discovery.map { $0.running ?? true } ?? false
+            let isRunning = discovery?.running == true
             let hasNewTasks = try await tasks(of: targets, client) > tasksBefore
             if isRunning || hasNewTasks {
                 // A crawl that only feeds other services has no work of its own to show.
@@ -132,14 +129,6 @@ extension ServiceCommand {
             }
             return sum
         }
-    }
-}
-
-extension ClusterOptions {
-    /// An earlier release ignores the body of a call that steers a crawl, and would answer as if it had obeyed.
-    fileprivate func requireTaskReasons(for option: String) async throws {
-        guard try await answer(to: .cluster()).value.stateVersion < StateVersion.taskReasons else { return }
-        throw CommandFailure("\(option) needs release 0.10.0 on every node; finish the upgrade first")
     }
 }
 

@@ -91,15 +91,6 @@ extension DatasetCommand {
             // Reading a group can take long and cost money, so first check that the dataset can be added.
             let groups: GroupList? = try source.rows.groups
             let old: Dataset? = groups != nil || replace ? try await requireRoom(for: name) : nil
-            let version: Int =
-                groups?.platform == .bluesky ? try await cluster.answer(to: .cluster()).value.stateVersion : 0
-            if let groups, groups.platform == .bluesky, version < StateVersion.contacts,
-                DatasetGroup(kinds: groups.kinds).needsAllGroups
-            {
-                throw CommandFailure(
-                    "the cluster has nodes of an earlier release, which cannot keep several groups or a post's audience; upgrade them first"
-                )
-            }
             let file = try await SourceFile(source.options(), for: .dataset, isQuiet: cluster.json)
             var isAdded: Bool = false
             defer { file.close(isUsed: isAdded) }
@@ -120,7 +111,7 @@ extension DatasetCommand {
             upload.from = source.from
             upload.keepSource = keepSource
             upload.contactedColumn = contactedColumn
-            if let group = file.group { describe(group, in: &upload, stateVersion: version) }
+            if let group = file.group { describe(group, in: &upload) }
             let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
                 try await $0.addDataset(upload, file: file.source.file)
             }
@@ -139,18 +130,12 @@ extension DatasetCommand {
             }
         }
 
-        /// Makes the groups the dataset's sources. Warns if the cluster cannot store one, because it has nodes of an earlier
-        /// release.
-        private func describe(_ group: GroupReport, in upload: inout AddDataset, stateVersion version: Int) {
+        /// Makes the groups the dataset's sources.
+        private func describe(_ group: GroupReport, in upload: inout AddDataset) {
             let addresses = group.parts.compactMap(\.address)
             guard !addresses.isEmpty else { return }
-            guard version >= StateVersion.reach else {
-                return Terminal.printError(
-                    "dmcheck: rechecks will not read the group again, because the cluster has nodes of an earlier release; "
-                        + "after the upgrade, run \"dmcheck dataset set NAME --source LINK\"")
-            }
             upload.source = addresses.joined(separator: " ")
-            if version >= StateVersion.contacts { upload.optedOut = group.hidden }
+            upload.optedOut = group.hidden
             guard addresses.count > 1 else { return }
             upload.sourceTitles = group.parts.map(\.title).joined(separator: GroupTitles.separator)
             // Without the titles, a volunteer finds them.

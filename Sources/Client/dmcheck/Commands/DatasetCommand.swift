@@ -160,7 +160,7 @@ struct DatasetCommand: AsyncParsableCommand {
             let (dataset, counts) = try await cluster.download(call, of: name, to: file, withCounts: true) {
                 .answers(source(of: $0, as: chosen, from: $1))
             }
-            await MadeUpRows(cluster: cluster, dataset: dataset).report(counts, as: "exported row")
+            if let counts { await MadeUpRows(cluster: cluster, dataset: dataset).report(counts, as: "exported row") }
             let leftOut: [String] = counts?.leftOut.phrases ?? []
             if !leftOut.isEmpty { Terminal.printError("left out: \(leftOut.joined(separator: ", "))") }
         }
@@ -221,7 +221,7 @@ struct DatasetCommand: AsyncParsableCommand {
             }
             asOf?.explainAsOf(missing: counts?.follows == 0 ? "follows" : nil)
             if let advice = dataset.skippedListsAdvice { Terminal.printError("dmcheck: \(advice)") }
-            await MadeUpRows(cluster: cluster, dataset: dataset).report(counts, as: "row")
+            if let counts { await MadeUpRows(cluster: cluster, dataset: dataset).report(counts, as: "row") }
         }
     }
 

@@ -29,7 +29,7 @@ struct InviteCommand: AsyncParsableCommand {
                 ? .createVouchingInvite(uses: uses, expiresInSeconds: expires.seconds)
                 : .createInvite(uses: uses, expiresInSeconds: expires.seconds)
             var made: Invite = Invite()
-            try await secret.write(asJSON: cluster.json, \.linkOrInvite, havingMark: "#invite=") {
+            try await secret.write(asJSON: cluster.json, \.link, havingMark: "#invite=") {
                 let answer: Verbatim<Invite> = try await cluster.answer(to: call)
                 made = answer.value
                 return answer
@@ -51,9 +51,9 @@ struct InviteCommand: AsyncParsableCommand {
                 notes.append(
                     "the link works on this machine only; for others, start the node with --public-url, or with --http and --advertise"
                 )
-            } else if let link = invite.link {
+            } else {
                 notes.append(
-                    "the link works for everybody who can reach \(link.split(separator: "/").prefix(2).joined(separator: "//"))"
+                    "the link works for everybody who can reach \(invite.link.split(separator: "/").prefix(2).joined(separator: "//"))"
                 )
             }
             if settings?.publicPage == false {
@@ -119,9 +119,4 @@ extension ClusterOptions {
         "enrollment is open, so anybody can join without an invite, or with one that has ended; to require one: "
             + advice("settings set enrollment=invite")
     }
-}
-
-extension Invite {
-    /// An older node sends no link.
-    fileprivate var linkOrInvite: String { link ?? invite }
 }

@@ -6,14 +6,11 @@ import ShardMessages
 import Tables
 import Values
 
-/// Sends users to a node in batches. The file is read here, so that an older node gets it right too, and so that the
-/// stored part is known if the upload breaks off.
+/// Sends users to a node in batches. The file is read here, so that the stored part is known if the upload breaks off.
 struct UserUpload: Sendable {
     /// The sum of all answers, with the line numbers of the file.
     private(set) var outcome: ImportOutcome = ImportOutcome()
     private(set) var layout: TableLayout?
-    /// Whether the node is of a release in which a mark without a service is for X only.
-    private(set) var isNodeOlder: Bool = false
     /// The rows that had only an id.
     private(set) var usersWithoutName: Int = 0
 
@@ -107,7 +104,6 @@ struct UserUpload: Sendable {
         outcome.marked += answer.marked
         if let count = answer.checkedBefore { outcome.checkedBefore = (outcome.checkedBefore ?? 0) + count }
         outcome.unsuitableCount = answer.unsuitableCount.map { $0 + (outcome.unsuitableCount ?? 0) }
-        isNodeOlder = answer.accountColumn == nil
         // Line 1 is the header.
         let rows = answer.invalid.filter { lines.indices.contains($0.line - 2) }.map {
             ImportOutcome.InvalidRow(line: lines[$0.line - 2], value: $0.value ?? "", reason: $0.reason)

@@ -86,7 +86,7 @@ struct UsersAddCommand: AsyncParsableCommand {
             let list = if let source { try await KnownImport(source, known) } else { KnownImport(names: user, known) }
             return try await list.send(service: lane.service, cluster)
         }
-        // A priority alone marks for `dm`, also on an older node.
+        // A priority alone marks for `dm`.
         let marking: Mark? = Mark(
             service: lane.service, ask: questions.ask, priority: lane.priority ?? (mark ? "normal" : nil)
         ).unlessEmpty
@@ -137,8 +137,6 @@ struct UsersAddCommand: AsyncParsableCommand {
             let advice =
                 if lane.service != nil {
                     "to mark them, add the list again with a service of their platform; \"dmcheck service list\" has all"
-                } else if upload.isNodeOlder {
-                    "the node runs an earlier release; to mark them, \(repeating(with: "--service dmcheck-bluesky"))"
                 } else {
                     "their platform has no service for the question; see \"dmcheck service list\""
                 }

@@ -162,7 +162,7 @@ struct UsersCommand: AsyncParsableCommand {
                 // Programs that read the JSON expect names.
                 let nameless: Call<Page<UserRow>> = listing(prefix: NamelessUsers.prefix)
                 if cluster.json { return try await NamelessUsers.count(in: nameless, client) }
-                try await NamelessUsers.ifListable { try await write(nameless) }
+                try await write(nameless)
                 return 0
             }
             output.end()
@@ -240,12 +240,7 @@ struct UsersCommand: AsyncParsableCommand {
 
         private func contacts(of owner: NameOwner?) async throws -> AccountContacts? {
             guard let id = owner?.accountID else { return nil }
-            do { return try await cluster.answer(to: .contacts(of: id)).value } catch let error as ClientError
-                where error.kind == .notFound || error.kind == .conflict
-            {
-                // A cluster with nodes of an earlier release has no marks.
-                return nil
-            }
+            return try await cluster.answer(to: .contacts(of: id)).value
         }
 
         private func described(_ owner: NameOwner?) -> String {
@@ -331,12 +326,7 @@ struct UsersShowCommand: AsyncParsableCommand {
     }
 
     private func record(from client: ClusterClient) async throws(ClientError) -> Verbatim<UserRecord> {
-        do {
-            return try await client.send(Call.user(name, asOf: asOf?.text, partial: true).verbatim)
-        } catch .refused(let problem) where problem.field == "partial" {
-            // A node of an earlier release does not know the parameter, so ask without it.
-            return try await client.send(Call.user(name, asOf: asOf?.text).verbatim)
-        }
+        try await client.send(Call.user(name, asOf: asOf?.text, partial: true).verbatim)
     }
 
     /// The user's shard, with its nodes if the cluster says which they are.

@@ -34,7 +34,7 @@ package struct OwnCluster: Hashable, Sendable {
         do {
             _ = try await ClusterClient.with(operatorsClient()) { try await $0.send(.vouch(id)) }
         } catch {
-            // An older node does not know the call.
+            // The client is not registered here.
             guard case ClientError.refused(let problem) = error, problem.status == 404 else { throw error }
         }
     }

@@ -7,7 +7,7 @@ extension ClusterOptions {
     /// Writes a dataset's table or graph, and says so if answers are missing from it.
     ///
     /// - Parameters:
-    ///   - withCounts: asks the node what it has counted in the rows. A node of an earlier release cannot say.
+    ///   - withCounts: asks the node what it has counted in the rows.
     ///   - contents: says what the call answers with.
     @discardableResult
     func download(
@@ -24,8 +24,11 @@ extension ClusterOptions {
                 try await file.requireReplaceable(by: new, option: "-o", force: options.force)
                 var counts: ExportCounts?
                 try await file.write { write in
-                    if withCounts { counts = try await client.saveCounted(call, with: write) }
-                    if counts == nil { try await client.save(call, with: write) }
+                    if withCounts {
+                        counts = try await client.saveCounted(call, with: write)
+                    } else {
+                        try await client.save(call, with: write)
+                    }
                 }
                 if case .answers(let source) = new { file.noteWritten(from: source) }
                 return (dataset, counts)
@@ -63,20 +66,16 @@ extension ClusterClient {
         }
     }
 
-    /// The same, and returns the counts that follow the file; `nil`, with nothing written, if the node does not offer them.
+    /// The same, and returns the counts that follow the file.
     fileprivate func saveCounted(_ call: CheckClient.Call<Done>, with write: ([UInt8]) async throws -> Void)
-        async throws -> ExportCounts?
+        async throws -> ExportCounts
     {
         var held: [UInt8] = []
-        do {
-            try await save(call.asking("counts", "true")) { piece in
-                var bytes: [UInt8] = held + piece
-                held = Array(bytes[max(0, bytes.count - ExportCounts.length)...])
-                bytes.removeLast(held.count)
-                if !bytes.isEmpty { try await write(bytes) }
-            }
-        } catch ClientError.refused(let problem) where problem.field == "counts" {
-            return nil
+        try await save(call.asking("counts", "true")) { piece in
+            var bytes: [UInt8] = held + piece
+            held = Array(bytes[max(0, bytes.count - ExportCounts.length)...])
+            bytes.removeLast(held.count)
+            if !bytes.isEmpty { try await write(bytes) }
         }
         guard let counts = try? JSONCoding.decode(ExportCounts.self, from: held) else {
             throw CommandFailure("the download is incomplete, because its end is missing; try again")

@@ -29,12 +29,7 @@ extension ClusterOptions {
 extension ClusterClient {
     /// Names the job, so that the call starts no second one if it has to be repeated.
     fileprivate func begin<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Answer {
-        do {
-            return try await send(call.asking("job", String(UInt64.random(in: 1 ... .max), radix: 16)))
-        } catch .refused(let problem) where problem.field == "job" {
-            // A node of an earlier release does not know job ids, so send the call without one.
-            return try await send(call)
-        }
+        try await send(call.asking("job", String(UInt64.random(in: 1 ... .max), radix: 16)))
     }
 }
 

@@ -26,13 +26,8 @@ struct MadeUpRows {
     }
 
     /// Prints the notice about a download.
-    ///
-    /// - Parameter counts: `nil` from a node of an earlier release. The notice is then about the whole dataset.
-    func report(_ counts: ExportCounts?, as noun: String) async {
-        let text: String? =
-            if let counts { await describe(counts.madeUp, noun, first: counts.madeUpAccounts) } else {
-                await countAll()
-            }
+    func report(_ counts: ExportCounts, as noun: String) async {
+        let text: String? = await describe(counts.madeUp, noun, first: counts.madeUpAccounts)
         if let text { Terminal.printError("dmcheck: \(text)") }
     }
 
@@ -58,9 +53,6 @@ struct MadeUpRows {
             // While accounts wait, more answers may have arrived between the command's output and the count.
             return await describe(
                 view.matching, "row", isExact: dataset.waiting == 0, first: view.rows.compactMap(\.account))
-        } catch let error as ClientError where error.kind == .notFound {
-            // An older node cannot count them.
-            return nil
         } catch {
             return "Made-up rows (flag demo) could not be counted: \(error)".shown()
         }

@@ -10,13 +10,8 @@ enum NamelessUsers {
 
     static func count(in listing: Call<Page<UserRow>>, _ client: ClusterClient) async throws -> Int {
         var count: Int = 0
-        try await ifListable { for try await _ in client.items(of: listing) { count += 1 } }
+        for try await _ in client.items(of: listing) { count += 1 }
         return count
-    }
-
-    /// Runs a listing of them. A node of an earlier release cannot list them, which is no error.
-    static func ifListable(_ list: () async throws -> Void) async throws {
-        do { try await list() } catch ClientError.refused(let problem) where problem.field == "prefix" {}
     }
 
     /// - Parameter part: what is left out of each, such as "any lists of "; empty for the accounts themselves.

@@ -30,8 +30,8 @@ struct RecheckWording {
             for name in names.prefix(Self.examinedNames) {
                 do {
                     users.append(try await client.send(.user(name, partial: true)))
-                } catch ClientError.refused(let problem) where problem.kind == .notFound || problem.field == "partial" {
-                    // The recheck names the unknown users itself, and a node of an early release cannot say more.
+                } catch ClientError.refused(let problem) where problem.kind == .notFound {
+                    // The recheck names the unknown users itself.
                 }
             }
             return users
