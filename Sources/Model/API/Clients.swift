@@ -114,12 +114,12 @@ extension Call {
     /// All clients.
     public static var clients: Call<Page<Client>> { .init(ListClients()) }
 
-    /// The clients whose `state` is one of these. An older node refuses the call.
+    /// The clients whose `state` is one of these.
     public static func clients(inStates states: [String]) -> Self where Answer == Page<Client> {
         Self(ListClients(state: states.joined(separator: ",")))
     }
 
-    /// The throttled and the quarantined clients, also those that have unregistered. An older node refuses the call.
+    /// The throttled and the quarantined clients, also those that have unregistered.
     package static var sanctionedClients: Call<Page<Client>> { .init(ListClients(sanctioned: true)) }
 
     /// A client's activity log between two times (RFC 3339).
@@ -188,7 +188,7 @@ public struct Capability: Model {
     /// The services it works for.
     @Field(.each(.valid(.serviceName), atMost: 64), note: "all if not given") public var services: [String]? = nil
     /// Whether it looks accounts up by their ids where a lease has them, and keeps the entries of lists that have no name.
-    /// Only then does it get accounts without a name, as `id:ID`. An older node refuses the field.
+    /// Only then does it get accounts without a name, as `id:ID`.
     public var byID: Bool?
 
     package static let schemaNote =

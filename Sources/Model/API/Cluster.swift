@@ -110,7 +110,7 @@ public struct Cluster: Model {
         public var leaders = 0
         /// Its clock's offset from the median of the other nodes.
         @Always public var clockOffsetSeconds: Double? = nil
-        /// The version of its program; `nil` if it does not answer, or is too old to say.
+        /// The version of its program; `nil` if it does not answer.
         public var version: String?
         /// `true` if its disk does not answer. Its health is `suspect` then.
         public var diskStalled: Bool?
@@ -127,9 +127,9 @@ public struct Cluster: Model {
         public var otherClusterAt: [String]?
         /// Damage that it still has, or has found within the last day; `nil` if there is none.
         public var damage: [Damage]?
-        /// The space that its logs, shards and snapshots take; `nil` if it does not answer, or is too old to say.
+        /// The space that its logs, shards and snapshots take; `nil` if it does not answer.
         public var bytesOnDisk: Int?
-        /// The recent load on its database; `nil` if it does not answer, has just started, or is too old to say.
+        /// The recent load on its database; `nil` if it does not answer, or has just started.
         public var load: Load?
         /// `true` if it has not answered the node that was asked.
         public var silent: Bool?
@@ -152,7 +152,7 @@ public struct Cluster: Model {
 
         package init() {}
 
-        /// Whether it does not answer. Older nodes show an answer only by the member's version.
+        /// Whether it does not answer. A member that answers has a version, whatever its health.
         package var isAbsent: Bool { silent == true || diskStalled == true || health != "alive" && version == nil }
         /// A report calls the dead `unreachable` if its own node is in a minority.
         package var isGone: Bool { health == "dead" || health == "unreachable" }
@@ -258,7 +258,7 @@ public struct Cluster: Model {
         public var target: [String] = []
         /// The current move, if any.
         public var move: Move?
-        /// `true` if it has fewer working voters than it should have. Older nodes do not say.
+        /// `true` if it has fewer working voters than it should have.
         public var underReplicated: Bool?
 
         package static let schemaNote = "target: the nodes that the ring assigns it to"
@@ -281,17 +281,17 @@ public struct Cluster: Model {
     public var balanced = false
     /// Every shard is served, and no damaged replica waits for its replacement.
     public var healthy = false
-    /// The word for people: `healthy`, `degraded` or `unavailable`; `nil` from older nodes.
+    /// The word for people: `healthy`, `degraded` or `unavailable`.
     @Always(.oneOf(ClusterStatus.allCases.map(\.rawValue))) public var status: String? = nil
     /// Shards with fewer working voters than they should have.
     public var underReplicated = 0
-    /// The replicas of the registry; `nil` from older nodes.
+    /// The replicas of the registry.
     public var registryReplicas: [Replica]?
     /// `true` if the registry has fewer working voters than it should have.
     public var registryUnderReplicated: Bool?
-    /// How many more nodes may fail, whichever they are, before a shard stops serving; `nil` from older nodes.
+    /// How many more nodes may fail, whichever they are, before a shard stops serving.
     @Always public var survivesFailures: Int? = nil
-    /// The members' zones; `nil` if none has one, and from older nodes.
+    /// The members' zones; `nil` if none has one.
     public var zones: [Zone]?
     /// `true` if the answering node reaches no majority. The members that it calls dead may be serving.
     public var minority: Bool?
@@ -310,7 +310,6 @@ public struct Cluster: Model {
 package enum ClusterStatus: String, CaseIterable, Sendable {
     case healthy, degraded, unavailable
 
-    /// Needs only fields that every release sends, so that a command can also judge the answer of an older node.
     package init(of cluster: Cluster) {
         let lacksMember = cluster.members.contains { $0.health == "dead" || $0.isAbsent && $0.state != "joining" }
         let lacksVoter = cluster.underReplicated > 0 || cluster.registryUnderReplicated == true

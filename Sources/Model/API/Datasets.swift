@@ -338,7 +338,7 @@ public struct Dataset: Model {
     public var sourceReadAt: Date?
     /// What the last reading of those groups has found.
     public var members: Members?
-    /// Accounts that are ticked as contacted in this dataset; `nil` while the cluster has nodes of an earlier release.
+    /// Accounts that are ticked as contacted in this dataset.
     public var contacted: Int?
     /// Accounts that have a note with a text in this dataset; `nil` like ``contacted``.
     public var notes: Int?

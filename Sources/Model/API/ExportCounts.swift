@@ -14,7 +14,7 @@ package struct ExportCounts: Model {
     package var madeUpAccounts: [String] = []
     package var doubtful: Int = 0
     package var leftOut: DatasetView.LeftOut = DatasetView.LeftOut()
-    /// Only for a graph. Older nodes send none.
+    /// Only for a graph.
     package var follows: Int?
 
     package init() {}

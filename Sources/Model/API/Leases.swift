@@ -67,15 +67,14 @@ public struct LeaseRequest: Model {
     /// How long the node may wait for work, 0-30.
     @Field(.range(0...CommonLimits.longestWaitSeconds), note: "how long to wait for the first bucket, 0 if not given")
     public var waitSeconds: Int? = nil
-    /// How long a lease lasts between renewals, from 30. Its grace is then at most half of that. An older node refuses
-    /// the field.
+    /// How long a lease lasts between renewals, from 30. Its grace is then at most half of that.
     @Field(
         .range(30...Int(Int32.max)),
         note: "the service's if not given, and limited by it; the grace is at most half of it")
     public var leaseSeconds: Int? = nil
-    /// The most users in one lease. An older node refuses the field.
+    /// The most users in one lease.
     @Field(.range(1...Int(Int32.max)), note: "in one lease; limited by bucketSize") public var maxUsers: Int? = nil
-    /// Whether new work in another service ends the wait. An older node refuses the field.
+    /// Whether new work in another service ends the wait.
     @Field(note: "true: new work in another service ends the wait") public var watchOthers: Bool? = nil
 
     /// Whether to take only users whose results wait for a confirmation, as a node does.
@@ -111,7 +110,7 @@ public struct Grant: Model {
     public var coolDownUntil: Date?
     /// Set if nothing was given, but other services have work. Ask again with one that the client can check.
     public var servicesWithWork: [String]?
-    /// Why nothing was given: `paused`, `capability`, `cap`, `network` or `noWork`. An older node does not say.
+    /// Why nothing was given: `paused`, `capability`, `cap`, `network` or `noWork`.
     public var reason: String?
 
     package enum Reason: String, Sendable {
@@ -173,11 +172,11 @@ public struct Lease: Model {
     @Field(.listDirection) public var direction: String? = nil
     /// Set if the service has a question of its own. A client that does not know the service must give the lease back.
     public var ownChecker: Bool?
-    /// Set if results may carry ``CheckResult/flags``. They may once all nodes of the cluster know them.
+    /// Always `true`: results may carry ``CheckResult/flags``.
     public var takesFlags: Bool?
-    /// Set if results may carry ``CheckResult/currentName`` and `listSize`, and lists may have entries without a name.
+    /// Always `true`: results may carry ``CheckResult/currentName`` and `listSize`, and lists may have entries without a name.
     public var takesIDs: Bool?
-    /// Set if the row that completes a list may carry `listSize` and `hidden` in its ``CheckResult/details``.
+    /// Always `true`: the row that completes a list may carry `listSize` and `hidden` in its ``CheckResult/details``.
     public var takesCounts: Bool?
 
     package static let schemaNote =

@@ -168,7 +168,7 @@ public struct Counts: Model {
     public var failed = 0
     /// Tasks whose user was deleted.
     public var deleted = 0
-    /// Users under whose name a client found another account; `nil` from older nodes.
+    /// Users under whose name a client found another account.
     @Always public var possiblyRenamed: Int? = nil
     /// Current verdicts.
     @Field(.valid(.verdict)) public var byVerdict: [String: Int] = [:]
@@ -198,9 +198,9 @@ public struct DiscoveryCounts: Model {
     @Field(.valid(.discoveryStop)) public var leftOut: [String: Int] = [:]
     /// The entries of the lists that `maxConnections` has skipped; `nil` if there are none.
     public var skippedRelations: Int?
-    /// Whether the service's crawl has work left; `nil` from older nodes.
+    /// Whether the service's crawl has work left.
     @Always public var running: Bool? = nil
-    /// The users whose tasks `service stop` has withdrawn; `nil` from older nodes.
+    /// The users whose tasks `service stop` has withdrawn.
     @Always public var stopped: Int? = nil
     /// `true` while the tasks of a stopped crawl are still being withdrawn.
     public var withdrawing: Bool?

@@ -101,8 +101,6 @@ extension Call {
 }
 
 /// What an organiser has noted about an account of a dataset.
-///
-/// A cluster with nodes of an earlier release gives only ``contactedAt`` and ``note``.
 public struct DatasetNote: Model {
     /// When it was marked as contacted; `nil` if it is not.
     @Nullable public var contactedAt: Date? = nil

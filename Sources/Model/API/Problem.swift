@@ -16,7 +16,7 @@ public struct Problem: Model {
     @Field(.oneOf(["notApplied", "unknown"])) public var outcome: String? = nil
     /// Why the node is not ready, one sentence each.
     public var reasons: [String]?
-    /// `true` on a 429 for a throttled client. Without it, a 429 is a limit on requests. Nodes before 0.10.0 leave it out.
+    /// `true` on a 429 for a throttled client. Without it, a 429 is a limit on requests.
     public var throttled: Bool?
 
     package static let schemaNote =

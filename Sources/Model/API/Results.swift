@@ -38,8 +38,8 @@ public struct CheckResult: Hashable, Sendable {
     /// The account that was found under the name.
     @Field(.valid(.accountID), note: "must be of the same platform as screenName")
     public var accountID: String? = nil
-    /// The name that the account has now. Send it only under a lease with ``Lease/takesIDs``.
-    @Field(note: "a text that is no valid name is ignored; only under a lease with takesIDs")
+    /// The name that the account has now.
+    @Field(note: "a text that is no valid name is ignored")
     public var currentName: String? = nil
     /// What was found: the row's `verdict`, or its `outcome` for the schema `users`.
     @Field(.valid(.verdictOf(schema: "verdict"))) public var verdict = Verdict.unknown
@@ -51,7 +51,7 @@ public struct CheckResult: Hashable, Sendable {
     @Field(.length(0...CheckResult.noteBytes), note: "at most \(CheckResult.noteBytes) bytes in UTF-8")
     public var note: String? = nil
     /// What else the checker found: `followingOnly`, `demo`, `conditional`, `optedOut` or `listShort`. A node ignores other
-    /// words. Send flags only under a lease with ``Lease/takesFlags``, because an older node rejects the row.
+    /// words.
     public var flags: [String] = []
     /// What the account says about itself. Send it only for a user with ``Lease/User/wantsProfile``.
     @Field(note: "only for a user with wantsProfile; in a list on the row that completes it")
@@ -72,12 +72,10 @@ public struct CheckResult: Hashable, Sendable {
         FieldDescription(
             "listSize", .optional(.integer), .range(0...Int(Int32.max)),
             note:
-                "the length of a list, by the account's profile; for a skipped list only under a lease with takesIDs, "
-                + "on the row that completes a list only under one with takesCounts"),
+                "the length of a list, by the account's profile; for a skipped list, or on the row that completes one"),
         FieldDescription(
             "hidden", .optional(.integer), .range(0...Int(Int32.max)),
-            note: "the accounts that a list leaves out because they have opted out; on the row that completes it, "
-                + "only under a lease with takesCounts"),
+            note: "the accounts that a list leaves out because they have opted out; on the row that completes it"),
         FieldDescription(
             "ties", .optional(.integer), .range(0...3),
             note:
@@ -199,8 +197,7 @@ extension CheckResult: Shaped {
     package static var shape: Shape {
         let flags = FieldDescription(
             "flags", .optional(.list(.text)),
-            note: "followingOnly, demo, conditional, optedOut or listShort; other words are ignored; "
-                + "only under a lease with takesFlags")
+            note: "followingOnly, demo, conditional, optedOut or listShort; other words are ignored")
         let fields =
             FieldDescription.all(of: CheckResult(screenName: "", verdict: .unknown), except: "list", "details", "flags")
             + [flags] + detailFields

@@ -29,7 +29,7 @@ public struct SignInLink: Model {
     /// Whoever opens it first has the operator's rights.
     public var link: String = ""
     /// The same for sending to a person. It shows a button, so a chat's preview does not spend it. The two links share
-    /// their one use. Older nodes send none.
+    /// their one use.
     @Always public var linkToSend: String? = nil
     /// Until when it can be opened.
     public var expiresAt: Date = Date.distantPast

@@ -192,7 +192,7 @@ public struct UserRecord: Model {
     public var addedAt = Date.distantPast
     /// Whether a client found another account under the name.
     @Always public var possiblyRenamed: Bool? = nil
-    /// Other accounts that clients found under the name; `nil` from older nodes.
+    /// Other accounts that clients found under the name.
     @Always public var accountMismatches: [AccountMismatch]? = nil
     /// The user's tasks.
     public var tasks: [Task] = []
@@ -204,7 +204,7 @@ public struct UserRecord: Model {
     public var depth: Int?
     /// The shards that did not answer, so that relations to the user may be missing; `nil` if the record is whole.
     public var missingShards: [String]?
-    /// The shard that stores the user; `nil` from older nodes. ``Cluster/shards`` has its nodes.
+    /// The shard that stores the user. ``Cluster/shards`` has its nodes.
     @Always public var shard: String? = nil
 
     package static let schemaName = "User"

@@ -50,7 +50,7 @@ public enum Roles {
 public typealias Field<Value: Codable & Hashable & Sendable> = Annotated<Roles.Field, Value>
 /// A member of an answer that is `null` if it is `nil`.
 public typealias Nullable<Value: Codable & Hashable & Sendable> = Annotated<Roles.Nullable, Value>
-/// A member that every answer of this version has. It is optional because a request or an older node may leave it out.
+/// A member that every answer of this version has. It is optional because a request or a node of the previous release may leave it out.
 public typealias Always<Value: Codable & Hashable & Sendable> = Annotated<Roles.Always, Value>
 /// The operation's whole body, where that is a model of its own.
 package typealias Body<Value: Codable & Hashable & Sendable> = Annotated<Roles.Body, Value>
