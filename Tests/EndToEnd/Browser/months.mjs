@@ -154,20 +154,6 @@ assert.deepEqual(await tab.evaluate("[...document.querySelectorAll('#rows a')].m
   "https://x.com/i/user/1234567890123456789",
   "https://x.com/messages/compose?recipient_id=1234567890123456789",
 ]);
-
-step("a cluster that cannot keep a group yet refuses several, and still takes the members of one");
-const olderCluster = `const realFetch = fetch;
-  fetch = (address, options) => /[?&]source=/.test(address) ? Promise.resolve(Response.json({}, { status: 409 })) : realFetch(address, options);`;
-const older = await browser.open(base, olderCluster);
-await older.fill("#pasted", "bsky.app/profile/me.example/lists/members bsky.app/profile/me.example/follows");
-await older.click("#read");
-await older.click("#start");
-await older.shows("#reading", /answered 409/);
-await older.fill("#pasted", "https://bsky.app/profile/me.example/lists/members");
-await older.click("#read");
-await older.click("#start");
-await older.shows("h1", /^members$/);
-assert.equal(JSON.parse(await call("GET", "datasets/members")).source, undefined);
 assert.deepEqual(browser.errors, []);
 
 await browser.close();

@@ -48,7 +48,7 @@ function readFollowers(cutShort, lease, hiddenEvery = Infinity) {
   return withBluesky(answerOf(standIn), async bluesky => {
     const [found] = await bluesky.find([{ screenName: owner.name }]);
     const rows = [];
-    const whole = { direction: "followers", maxConnections: 1000, takesIDs: true, ...lease };
+    const whole = { direction: "followers", maxConnections: 1000, ...lease };
     for await (const row of readList(bluesky, found, whole, async () => true)) rows.push(row);
     return rows;
   });
@@ -61,11 +61,10 @@ test("a list that Bluesky cuts short is read again, and flagged if that happens 
   assert.deepEqual(summary(await readFollowers(0, { maxConnections: 249 })), [0, "skipped"]);
 });
 
-test("the last part of a list has its counts, if the lease takes them", async () => {
+test("the last part of a list has its counts", async () => {
   const counts = rows => rows.map(({ listSize, hidden }) => JSON.stringify({ listSize, hidden })).join("");
-  assert.equal(counts(await readFollowers(1, { takesCounts: true }, 10)), '{}{}{"listSize":250,"hidden":25}');
-  assert.equal(counts(await readFollowers(0, { takesCounts: false }, 10)), "{}{}{}");
-  assert.equal(counts(await readFollowers(0, { takesCounts: true })), '{}{}{"listSize":250}');
+  assert.equal(counts(await readFollowers(1, {}, 10)), '{}{}{"listSize":250,"hidden":25}');
+  assert.equal(counts(await readFollowers(0)), '{}{}{"listSize":250}');
 });
 
 const { sender, lists, accounts } = JSON.parse(readFileSync(new URL("../../Tools/StandIns/bluesky-ties.json", import.meta.url)));

@@ -281,7 +281,6 @@ const throttle = fields => {
 for (const [cause, fault] of [
   ["a content blocker", ({ to }) => (to === "bluesky" ? { status: 0 } : undefined)],
   ["a throttle", throttle({ detail: "Please wait.", throttled: true })],
-  ["an older node's throttle", throttle({ detail: "This client is throttled." })],
 ]) {
   test(`a tab that ${cause} holds up learns that the campaign is over`, async () => {
     const world = new World();

@@ -59,12 +59,11 @@ async function retrying(attempt) {
 
 /**
  * The name of a dataset that was replaced since the manifest. The copied shards hold neither of its forms whole.
- * @param {{ datasets?: Record<string, number> }} manifest
+ * @param {{ datasets: Record<string, number> }} manifest
  * @returns {Promise<string | undefined>}
  */
 async function replacedSince({ datasets: before }) {
   const { datasets: after } = await retrying(() => call("GET", "/v1/backup"));
-  if (!before || !after) throw new Error("A node of an earlier release has answered. Nothing was saved. Try again after its upgrade.");
   return Object.keys(before).find(name => Object.hasOwn(after, name) && after[name] !== before[name]);
 }
 

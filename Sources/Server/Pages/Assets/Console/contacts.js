@@ -6,7 +6,6 @@ import { element } from "./common.js";
 /**
  * @typedef {{ contactedAt: string | null, contactedBy?: string, note: string }} Entry
  * @typedef {Entry & { revision?: number, doNotContact?: boolean, elsewhere?: (Entry & { dataset: string })[], isNewContact?: boolean }} Contact
- * The optional fields are absent while the cluster has nodes of an earlier release.
  */
 
 // Changes are sent one at a time, so a request without an answer must not hold up the others for good.
@@ -70,7 +69,7 @@ export class Contacts {
     return contact;
   }
 
-  /** An empty change only reads. Unlike GET, it also works beside nodes of an earlier release. @param {string} id @returns {Promise<Contact>} */
+  /** An empty change only reads. @param {string} id @returns {Promise<Contact>} */
   read(id) {
     return this.change(id, {});
   }

@@ -70,8 +70,6 @@ export function enableNewOrganiser(form) {
     part("keys").hidden = false;
     reveal("keys");
     const { linkToSend: link } = await call("POST", "/v1/sign-in-links", { token });
-    // The link of a node before 0.10.0 would sign a chat's preview in, so she gets only the token.
-    if (!link) return refresh();
     input("organiser-link").value = link;
     const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(link).hostname);
     part("reach").textContent = isLocal ? "Both work on this computer only. For others, dmcheck must be started with --public-url." : "";

@@ -19,8 +19,8 @@ import { childOf } from "./waiting.js";
 const leasesAtOnce = 2;
 const firstPauseSeconds = 0.1;
 const longestPauseSeconds = 30;
-// A node of an earlier release has no such work, and is asked again after this time.
-const oldNodeSeconds = 60;
+// After any other failure than a lost registration, it asks again after this time.
+const failurePauseSeconds = 60;
 // A third of a lease's time.
 const renewalSeconds = 20;
 const [faultLength, titleLength] = [300, 200];
@@ -93,7 +93,7 @@ export class PrivateWorker {
         else pause = Math.min(longer, retryAfterSeconds * (isFirst ? 1 : 3));
       } catch (error) {
         // The client registers again by itself.
-        pause = /** @type {any} */ (error).slug === "unauthenticated" ? longer : oldNodeSeconds;
+        pause = /** @type {any} */ (error).slug === "unauthenticated" ? longer : failurePauseSeconds;
       }
     }
   }
@@ -101,11 +101,7 @@ export class PrivateWorker {
   /** @returns {Promise<{ lease?: PrivateLease, retryAfterSeconds?: number }>} */
   async #askForLease() {
     await leaving;
-    const request = this.#client.call("POST", "private-leases?allGroups=true").catch(error => {
-      // During an upgrade, an older node refuses the parameter.
-      if (error.slug !== "invalid-request") throw error;
-      return this.#client.call("POST", "private-leases");
-    });
+    const request = this.#client.call("POST", "private-leases?allGroups=true");
     requests.add(request);
     return request.finally(() => requests.delete(request));
   }

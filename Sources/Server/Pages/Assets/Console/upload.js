@@ -334,14 +334,7 @@ class UploadForm {
       // Without the titles, a volunteer looks them up.
       if (queryText(options).length > longestQuery) options.delete("sourceTitles");
       const name = replaces || (await freeName(input("title").value));
-      const send = () => call("PUT", `/v1/datasets/${name}?${queryText(options)}`, { body: file });
-      await send().catch(error => {
-        // A cluster that still has nodes of an earlier release can take the members, but cannot keep the group.
-        // Such a node itself answers 400, and a newer one 409. Several groups, and posts, wait for the upgrade.
-        if (![400, 409].includes(error.status) || groups?.length !== 1 || groups[0].query.uri) throw error;
-        for (const name of ["source", "optedOut"]) options.delete(name);
-        return send();
-      });
+      await call("PUT", `/v1/datasets/${name}?${queryText(options)}`, { body: file });
       await this.#open(name, this.#hasBluesky);
     } catch (error) {
       this.#say(messageOf(error), "failed");

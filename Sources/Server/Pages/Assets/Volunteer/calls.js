@@ -83,8 +83,7 @@ export class Calls {
     const { status, body, hasLostAnswer } = answer;
     const attempt = { isAnswered: isSuccess(answer), body, hasLostAnswer, retryAfterSeconds: Number(body?.retryAfterSeconds) || 0 };
     const isPassing = slugOf(answer) === undefined || status >= 500 || status === 408 || status === 429;
-    // A node before 0.10.0 says it only in words.
-    this.isThrottled = status === 429 && Boolean(body?.throttled ?? body?.detail?.includes("throttled"));
+    this.isThrottled = status === 429 && body?.throttled === true;
 
     if (attempt.isAnswered || !isPassing) {
       this.#onTrouble();

@@ -46,7 +46,6 @@ export class Client {
   // Requests for a lease that have failed in a row, and leases in a row that were given back without a result.
   #failures = 0;
   #fruitless = 0;
-  #isNodeOlder = false;
   #isAsking = false;
   // The node may have granted a lease whose answer was not awaited.
   #wasStoppedWhileAsking = false;
@@ -169,14 +168,7 @@ export class Client {
   /** @returns {Promise<void>} */
   async #register() {
     const { id, secret, name, displayName, invite } = this.#identity;
-    const fields = { screenName: name, secret, capability, invite };
-    try {
-      await this.call("PUT", `clients/${id}`, { ...fields, capability: { ...capability, byID: true }, displayName });
-    } catch (error) {
-      // During an upgrade, an older node refuses the newer fields.
-      if (!isRefusal(error, "invalid-fields")) throw error;
-      await this.call("PUT", `clients/${id}`, fields);
-    }
+    await this.call("PUT", `clients/${id}`, { screenName: name, secret, capability: { ...capability, byID: true }, invite, displayName });
   }
 
   /** Does the next thing that leads to a lease. @returns {Promise<void>} */
@@ -212,18 +204,17 @@ export class Client {
 
   /** @param {Service} service @returns {Promise<void>} */
   async #ask({ name: service, direction }) {
-    const wishes = this.#isNodeOlder ? {} : { leaseSeconds, maxUsers: direction ? this.#workload.listsPerLease : undefined };
+    const maxUsers = direction ? this.#workload.listsPerLease : undefined;
     const known = this.#leases.countOf(service);
     this.#isAsking = true;
     try {
-      const attempt = await this.#calls.attempt("POST", "leases", { service, ...wishes });
+      const attempt = await this.#calls.attempt("POST", "leases", { service, leaseSeconds, maxUsers });
       if (attempt.hasLostAnswer) this.#leases.search();
       if (attempt.isAnswered) this.#noteGrant(service, attempt.body, known);
       else this.#noteUnanswered(service, attempt);
     } catch (error) {
       // The service is gone or revoked since it was listed.
       if (isRefusal(error, "not-found", "conflict")) this.#forgetService(service);
-      else if (isRefusal(error, "invalid-fields") && !this.#isNodeOlder) this.#isNodeOlder = true;
       else throw error;
     } finally {
       this.#isAsking = false;

@@ -10,7 +10,7 @@ import { childOf } from "./waiting.js";
  * @typedef {import("./lists.js").User} User
  * @typedef {import("./lists.js").Row & { verdict?: string }} Result
  * @typedef {import("./lists.js").Lease & { id: string, service: string, schema?: string, users: User[], grantedAt: string,
- *   deadline: string, ownChecker?: boolean, takesFlags?: boolean }} Lease
+ *   deadline: string, ownChecker?: boolean }} Lease
  * @typedef {object} LeaseContext What the leases of a client share.
  * @property {import("./host.js").Host} host
  * @property {AbortSignal} signal
@@ -133,9 +133,6 @@ export class LeaseWork {
   /** @param {Result[]} results @returns {Promise<void>} */
   async #report(results) {
     if (results.length === 0) return;
-    // An older node rejects a row with a field that it does not know.
-    if (!this.lease.takesFlags) for (const result of results) result.flags = undefined;
-    if (!this.lease.takesIDs) for (const result of results) result.currentName = result.listSize = undefined;
 
     const { workload, signal } = this.#context;
     const inTurn = (/** @type {() => Promise<unknown>} */ repeat) => {

@@ -5,7 +5,7 @@ import { detailsOf, hasOptedOut, isDID, nameOf } from "./bluesky.js";
 /**
  * @typedef {import("./bluesky.js").Bluesky} Bluesky
  * @typedef {{ screenName: string, accountID?: string, nextPart?: number, wantsProfile?: boolean }} User
- * @typedef {{ direction: string, maxConnections: number, takesIDs?: boolean, takesCounts?: boolean }} Lease
+ * @typedef {{ direction: string, maxConnections: number }} Lease
  * @typedef {{ screenName?: string, accountID?: string }} Entry
  * @typedef {Entry & { currentName?: string, outcome?: string, flags?: string[], listSize?: number, hidden?: number, profile?: object }} Finding
  * @typedef {Finding & { related?: Entry[], part?: number, complete?: boolean }} Row
@@ -28,12 +28,12 @@ export const sizeOf = (profile, lease) => (lease.direction === "followers" ? pro
  */
 export const isShort = (read, size) => 4 * read < 3 * size && size - read >= 10;
 
-/** @param {{ did: string, handle: string }[]} profiles @param {Lease} lease @returns {Entry[]} */
-function entries(profiles, lease) {
+/** @param {{ did: string, handle: string }[]} profiles @returns {Entry[]} */
+function entries(profiles) {
   return profiles
     .filter(profile => !hasOptedOut(profile))
     .map(profile => ({ screenName: nameOf(profile), accountID: isDID(profile.did) ? profile.did : undefined }))
-    .filter(entry => entry.screenName || (entry.accountID && lease.takesIDs));
+    .filter(entry => entry.screenName || entry.accountID);
 }
 
 /**
@@ -74,13 +74,13 @@ export async function* readList(bluesky, { user, profile, verdict }, lease, rest
       if (page.cursor && (page.cursor === cursor || empty === emptyPages)) return;
       [cursor, isLast] = [page.cursor, !page.cursor || isCircle];
       for (const other of page.profiles) if (hasOptedOut(other)) hidden.add(other.did);
-      const related = entries(page.profiles, lease).filter(entry => seen.size < seen.add(entry.accountID ?? entry.screenName).size);
+      const related = entries(page.profiles).filter(entry => seen.size < seen.add(entry.accountID ?? entry.screenName).size);
       if (seen.size - 1 > lease.maxConnections)
         return yield { ...owner, ...details, outcome: "skipped", listSize: Math.max(size, seen.size - 1) };
       const complete = isLast && (isRepeated || !isShort(read, size));
       const flags = complete && isShort(read, size) ? ["listShort"] : undefined;
-      // The node keeps only the counts of the last part. An older node rejects them.
-      const counts = complete && lease.takesCounts ? { listSize: listSize ?? undefined, hidden: hidden.size || undefined } : {};
+      // The node keeps only the counts of the last part.
+      const counts = complete ? { listSize: listSize ?? undefined, hidden: hidden.size || undefined } : {};
       if (complete || related.length > 0) yield { ...owner, related, part: part++, complete, flags, ...counts, ...(complete && details) };
       if (complete) return;
     }
