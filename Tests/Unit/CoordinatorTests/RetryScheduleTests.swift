@@ -51,18 +51,6 @@ struct RetryScheduleTests {
         }
     }
 
-    @Test("a crowd in one service does not send away the only client of another")
-    func I24_unequalCrowds() {
-        var schedule = RetrySchedule()
-        _ = requests(of: 1000, seconds: 1, in: &schedule)
-        let (client, own) = (ClientID(rawValue: 5000), RetrySchedule.Crowd(service: .followings, isVouched: false))
-        for second in [0, 2, 4] {
-            let delays = [own, Self.crowd].map { schedule.book(client, in: $0, at: .seconds(second), random: 0) }
-            #expect(delays == [1, 1])
-        }
-        #expect(schedule.book(client, in: Self.crowd, at: .seconds(9), random: 0) > 10, "it has left that service")
-    }
-
     @Test("a client that asks without a pause delays nobody")
     func impatientClient() {
         var schedule = RetrySchedule()

@@ -24,7 +24,6 @@ package struct RetrySchedule: Sendable {
         let client: ClientID
         /// When it is due, on the monotonic clock.
         let second: Int64
-        let delay: Int
     }
 
     /// At most ``Limits/retriesPerSecond`` for each second up to the first of ``Limits/crowdRetrySeconds``.
@@ -33,23 +32,18 @@ package struct RetrySchedule: Sendable {
     package init() {}
 
     /// Returns the client's delay in seconds. Its earlier booking ends, so one that asks too soon takes nobody's place.
-    ///
-    /// A volunteer of 0.9.0 pauses for the longest delay among its services. So none is longer than that of a service which
-    /// counts on it.
     package mutating func book(_ client: ClientID, in crowd: Crowd, at now: Duration, random: UInt64) -> Int {
         let present: Int64 = now.components.seconds
         let earliest: Int64 = present - Limits.retryLatenessSeconds
         let late: ClosedRange<Int> = Limits.crowdRetrySeconds
         var kept: [Booking] = bookings.removeValue(forKey: crowd) ?? []
         kept.removeAll { $0.second < earliest || $0.client == client }
-        let elsewhere: Int? = bookings.values.joined().lazy.filter { $0.client == client && $0.second >= earliest }
-            .map(\.delay).min()
 
         var due = [Int](repeating: 0, count: late.lowerBound + 1)
         for booking in kept where booking.second > present { due[Int(booking.second - present)] += 1 }
         let free: Int? = due.indices.dropFirst().first { due[$0] < Limits.retriesPerSecond }
-        if let free { kept.append(Booking(client: client, second: present + Int64(free), delay: free)) }
+        if let free { kept.append(Booking(client: client, second: present + Int64(free))) }
         bookings[crowd] = kept
-        return min(free ?? late.lowerBound + Int(random % UInt64(late.count)), elsewhere ?? .max)
+        return free ?? late.lowerBound + Int(random % UInt64(late.count))
     }
 }
