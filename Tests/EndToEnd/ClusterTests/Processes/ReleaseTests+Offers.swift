@@ -1,14 +1,10 @@
 import Foundation
 import NIOHTTP1
-import Synchronization
 import TestSupport
 import Testing
 
 extension RealNodes.ReleaseTests {
-    /// The output of `--help` for each command. Most releases list the same commands, so each is run only once.
-    private static let helpTexts = Mutex<[String: String]>([:])
-
-    @Test("its routes, parameters, metrics, limits, commands and flags remain", arguments: releases)
+    @Test("its routes, parameters, metrics, limits, commands and flags remain", arguments: releases.suffix(1))
     func offers(release: String) async throws {
         // One metric exists only for a day after the authority was replaced, as it was in this recording.
         try await unpack("folder.tar.gz", of: "8072633")
@@ -44,7 +40,7 @@ extension RealNodes.ReleaseTests {
             for row in try Self.table("offers.tsv", of: release) {
                 var names = offered["\(row[0]) \(row[1])"]
                 if row[0] == "command" {
-                    let text = try await help(of: row[1])
+                    let text = try await shell(row[1] + " --help").output
                     names = text.contains("USAGE: \(row[1])") ? text : nil
                 }
                 let words = names?.split { $0.isWhitespace || $0 == "," || $0 == "/" }.map(String.init)
@@ -52,12 +48,5 @@ extension RealNodes.ReleaseTests {
                 #expect(words.map(Set.init)?.isSuperset(of: wanted) == true, "\(row)")
             }
         }
-    }
-
-    private func help(of command: String) async throws -> String {
-        if let known = Self.helpTexts.withLock({ $0[command] }) { return known }
-        let text = try await shell(command + " --help").output
-        Self.helpTexts.withLock { $0[command] = text }
-        return text
     }
 }

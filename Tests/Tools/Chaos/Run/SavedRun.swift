@@ -18,7 +18,7 @@ struct SavedRun {
         } else {
             runSummary = RunSummary(seed: 0)
             remarks.append(
-                "no \(Artefacts.runSummary) (an older run): seed and incidents are unknown, a grace period "
+                "no \(Artefacts.runSummary): seed and incidents are unknown, a grace period "
                     + "of \(Limits.graceSeconds) s is assumed")
         }
         let faults = try Self.read([FaultRecord].self, "\(folder)/\(Artefacts.faults)")

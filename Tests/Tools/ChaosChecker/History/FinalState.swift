@@ -56,8 +56,8 @@ package struct FinalState: Codable, Sendable {
     package struct Replica: Codable, Sendable {
         package var node: String
         package var digest: String?
-        /// The last entry that it has applied; `nil` in runs that older programs saved.
-        package var index: UInt64?
+        /// The last entry that it has applied.
+        package var index: UInt64
 
         package init(node: String, digest: String?, index: UInt64) {
             self.node = node
@@ -76,26 +76,11 @@ package struct FinalState: Codable, Sendable {
     /// Tasks that are neither done nor failed, according to the counts.
     package var waiting = 0
     package var shards: [String: [Replica]] = [:]
-    /// `nil` in runs that older programs saved.
     package var crawl: CrawlRecord?
     package var datasets: DatasetLedger?
     package var outreach: OutreachRecord?
 
     package init() {}
-
-    /// Older runs did not wait for the last leases.
-    package init(from decoder: any Decoder) throws {
-        let container = try decoder.container(keyedBy: CodingKeys.self)
-        users = try container.decode([String: User].self, forKey: .users)
-        exported = try container.decode(Set<String>.self, forKey: .exported)
-        clients = try container.decode([String: Client].self, forKey: .clients)
-        hasEnded = try container.decodeIfPresent(Bool.self, forKey: .hasEnded) ?? false
-        waiting = try container.decode(Int.self, forKey: .waiting)
-        shards = try container.decode([String: [Replica]].self, forKey: .shards)
-        crawl = try container.decodeIfPresent(CrawlRecord.self, forKey: .crawl)
-        datasets = try container.decodeIfPresent(DatasetLedger.self, forKey: .datasets)
-        outreach = try container.decodeIfPresent(OutreachRecord.self, forKey: .outreach)
-    }
 
     /// Whether every replica has reported its digest, and those of each shard are at the same index.
     package var isDigested: Bool { !shards.isEmpty && shards.values.allSatisfy(Self.isDigested) }

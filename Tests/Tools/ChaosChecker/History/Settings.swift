@@ -22,15 +22,4 @@ package struct Settings: Codable, Sendable {
         self.shards = shards
         self.replicas = replicas
     }
-
-    /// Runs saved by older programs lack some fields.
-    package init(from decoder: any Decoder) throws {
-        let container = try decoder.container(keyedBy: CodingKeys.self)
-        self.init(graceSeconds: try container.decode(Double.self, forKey: .graceSeconds))
-        clockSlackSeconds = try container.decodeIfPresent(Double.self, forKey: .clockSlackSeconds) ?? clockSlackSeconds
-        unknownEffectSeconds =
-            try container.decodeIfPresent(Double.self, forKey: .unknownEffectSeconds) ?? unknownEffectSeconds
-        shards = try container.decodeIfPresent(Int.self, forKey: .shards) ?? shards
-        replicas = try container.decodeIfPresent(Int.self, forKey: .replicas) ?? replicas
-    }
 }

@@ -27,9 +27,9 @@ enum Digests {
         // A node shows only digests that were taken at the same entry, so they are always comparable.
         let differ = Set(replicas.map(\.digest)).count > 1
         // At rest, every replica has applied the whole log.
-        let isApart = Set(replicas.compactMap(\.index)).count > 1
+        let isApart = Set(replicas.map(\.index)).count > 1
         guard differ || isApart else { return nil }
-        let shown = replicas.map { "\($0.node) \($0.digest?.prefix(12) ?? "-")\($0.index.map { " at \($0)" } ?? "")" }
+        let shown = replicas.map { "\($0.node) \($0.digest?.prefix(12) ?? "-") at \($0.index)" }
         return "\(differ ? "" : "not at one index, ")\(shown.joined(separator: ", "))"
     }
 }
