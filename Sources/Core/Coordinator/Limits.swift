@@ -153,10 +153,6 @@ package enum Limits {
     static let waitWatch = Duration.seconds(60)
     /// How often a shard is purged at most.
     static let purgeInterval = Duration.seconds(1)
-
-    /// How long a new leader delays its first purge while the state version is old. The nodes of a cluster that was off
-    /// may start one after the other.
-    static let raisingTime: Duration = .seconds(600)
     /// Queries for one page of a listing before a partial page is returned.
     static let queriesPerPage = 256
     /// The most shards that such a page asks at once. It may have to drop all but one of their answers.

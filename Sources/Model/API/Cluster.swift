@@ -149,6 +149,8 @@ public struct Cluster: Model {
         public var proxyWithoutClients: String?
         /// Why it cannot reach Bluesky, where it would confirm results. Other volunteers do not wait for it meanwhile.
         public var blueskyUnreachable: String?
+        /// `true` if the state version cannot rise until it is upgraded or removed.
+        public var holdsVersionBack: Bool?
 
         package init() {}
 
@@ -299,10 +301,13 @@ public struct Cluster: Model {
     public var formerAuthorityEndsAt: Date?
     /// `true` if it was founded with `--playground`.
     public var playground: Bool?
+    /// `true` while its state version is too old to be served. Most calls get `503` until it rises.
+    public var waitsForUpgrade: Bool?
 
     package static let schemaNote =
-        "status: unavailable if not healthy, else degraded if a member does not answer, or a voter is missing or "
-        + "does not work; underReplicated: shards with such a voter; survivesFailures: how many more nodes may fail"
+        "status: unavailable if not healthy or waitsForUpgrade, else degraded if a member does not answer, or a voter "
+        + "is missing or does not work; underReplicated: shards with such a voter; survivesFailures: how many more "
+        + "nodes may fail"
     package init() {}
 }
 
@@ -313,7 +318,7 @@ package enum ClusterStatus: String, CaseIterable, Sendable {
     package init(of cluster: Cluster) {
         let lacksMember = cluster.members.contains { $0.health == "dead" || $0.isAbsent && $0.state != "joining" }
         let lacksVoter = cluster.underReplicated > 0 || cluster.registryUnderReplicated == true
-        if !cluster.healthy {
+        if !cluster.healthy || cluster.waitsForUpgrade == true {
             self = .unavailable
         } else {
             self = lacksMember || lacksVoter ? .degraded : .healthy

@@ -7,6 +7,9 @@ package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
     package static let newest: UInt32 = 16
+    /// The floor: the version of the preceding release. Older data still opens, but until the version has risen to this one,
+    /// a node takes only the calls that let an operator finish the upgrade or take a backup.
+    package static let oldestServed: UInt32 = 15
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2

@@ -35,26 +35,44 @@ struct RaisingTests {
         #expect(mixed.members.map(\.stateVersion) == [2, 2, 3], "a member cannot go back to an older program")
     }
 
-    @Test("handles are refused until the upgrade is complete; then every shard knows the service for Bluesky")
-    func upgrade() throws {
+    @Test("below the floor a node is not ready, serves nothing and purges nothing; then it does, also for Bluesky")
+    func floor() throws {
         var design = ClusterDesign()
         design.stateVersion = 1
         let script = Script()
+        script.nextPurge = Timestamp(milliseconds: 1)
+        var hasPurged: Bool { script.commands.contains { if case .purge = $0.command { true } else { false } } }
         let node = try LoneNode(seed: 1, shards: 2, store: script, design: design)
-        try node.runUntilReady()
+        try node.run(for: .seconds(700))
         let request = UserDeletionCall(name: try #require(ScreenName("ann.example"))).by(.node)
-        let answer = try node.answer(to: request)
-        let isConflict = if case .conflict? = answer?.refusal { true } else { false }
-        #expect(isConflict)
+        #expect(try node.answer(to: request)?.refusal == .because(of: .upgrade(waitsFor: [])))
+        #expect(try node.answer(to: ReadinessCall().by(.nobody))?.get() == ["the upgrade is not finished"])
+        #expect(!hasPurged)
 
         node.upgrade()
         try node.run(for: .seconds(10))
         #expect(try node.answer(to: request)?.isDone == true)
+        #expect(hasPurged)
         let configured = script.commands.filter { entry in
             guard case .configure(let domain) = entry.command else { return false }
             return domain.services.contains { $0.name == Question.dm.service(on: .bluesky) && $0.platform == .bluesky }
         }
         #expect(Set(configured.map(\.shard)).count == 2)
+    }
+
+    @Test("above the floor, a newer feature is refused as a conflict")
+    func newerFeature() throws {
+        var design = ClusterDesign()
+        design.stateVersion = StateVersion.oldestServed
+        let node = try LoneNode(seed: 1, shards: 1, store: Script(), design: design)
+        try node.runUntilReady()
+        let deletion = UserDeletionCall(name: try #require(ScreenName("ann")))
+        #expect(try node.answer(to: deletion.by(.node))?.isDone == true)
+
+        var order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 0, key: nil)
+        order.onlyConfirms = true
+        let answer = try node.answer(to: order.by(.client(ClientID(rawValue: 1), .simulated(2))))
+        #expect(answer?.refusal == .conflict("this request needs the new program on every node; finish the upgrade"))
     }
 
     @Test("the shards get a newer configuration with state version 4")
@@ -67,7 +85,7 @@ struct RaisingTests {
             let all = script.commands.compactMap { if case .configure(let domain) = $0.command { domain } else { nil } }
             return try #require(all.last)
         }
-        try node.runUntilReady()
+        try node.run(for: .seconds(5))
         let before = try lastConfiguration()
         node.upgrade()
         try node.run(for: .seconds(10))

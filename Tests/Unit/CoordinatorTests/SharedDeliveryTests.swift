@@ -7,18 +7,14 @@ import Values
 
 @Suite("The channels between shards share log entries")
 struct SharedDeliveryTests {
+    private typealias Entries = (deliveries: [[EventBatch]], acknowledgements: [[Watermark]])
+
     private static let shards = ShardID.all(count: 24)
 
     /// Lets every shard send two events of discovery to every shard. Returns the commands that carry and acknowledge them.
-    private func exchange(version: UInt32 = StateVersion.newest, rows: Int = 1, losesFirstEntry: Bool = false) throws
-        -> (
-            deliveries: [[EventBatch]], acknowledgements: [[Watermark]]
-        )
-    {
-        var design = ClusterDesign()
-        design.stateVersion = version
+    private func exchange(rows: Int = 1, losesFirstEntry: Bool = false) throws -> Entries {
         let script = Script()
-        let node = try LoneNode(seed: 1, shards: Self.shards.count, store: script, design: design)
+        let node = try LoneNode(seed: 1, shards: Self.shards.count, store: script)
         try node.runUntilReady()
         let event = OutboxEvent.graph(.budgetGranted(.init(service: .dmcheck, first: 1, count: rows), allowed: 0))
         script.onEmit = { command, _ in
@@ -37,9 +33,29 @@ struct SharedDeliveryTests {
             node.submit(call.by(.operator(name: "root", .simulated(1))))
         }
         try node.run(for: .seconds(10))
-        return (
-            script.commands.compactMap { batches(in: $0.command) }, script.commands.compactMap { marks(in: $0.command) }
-        )
+        return entries(of: script)
+    }
+
+    /// The same for one event that every shard has in its outbox for every shard when the node starts.
+    private func exchangeStored(version: UInt32 = StateVersion.newest) throws -> Entries {
+        var design = ClusterDesign()
+        design.stateVersion = version
+        let script = Script()
+        let heads = Self.shards.map { OutboxHead(target: $0, first: 5, last: 5) }
+        script.onQuery = { query, _ in
+            switch query {
+            case .openWork: .openWork(OpenWork(undecided: [], ending: [], outbox: heads, jobs: false))
+            case .outbox: .outbox(first: 5, events: [.graph(.listsInUse)])
+            default: nil
+            }
+        }
+        let node = try LoneNode(seed: 1, shards: Self.shards.count, store: script, design: design)
+        try node.run(for: .seconds(10))
+        return entries(of: script)
+    }
+
+    private func entries(of script: Script) -> Entries {
+        (script.commands.compactMap { batches(in: $0.command) }, script.commands.compactMap { marks(in: $0.command) })
     }
 
     private func batches(in command: Command) -> [EventBatch]? {
@@ -83,25 +99,14 @@ struct SharedDeliveryTests {
 
     @Test("the events that new leaders find in their outboxes share entries too")
     func stored() throws {
-        let script = Script()
-        let heads = Self.shards.map { OutboxHead(target: $0, first: 5, last: 5) }
-        script.onQuery = { query, _ in
-            switch query {
-            case .openWork: .openWork(OpenWork(undecided: [], ending: [], outbox: heads, jobs: false))
-            case .outbox: .outbox(first: 5, events: [.graph(.listsInUse)])
-            default: nil
-            }
-        }
-        let node = try LoneNode(seed: 1, shards: Self.shards.count, store: script)
-        try node.run(for: .seconds(10))
-        let deliveries = script.commands.compactMap { batches(in: $0.command) }
+        let deliveries = try exchangeStored().deliveries
         #expect(deliveries.joined().map(\.first) == Array(repeating: 5, count: 24 * 24))
         #expect(deliveries.count <= 3 * 24)
     }
 
-    @Test("while a node of an earlier release is a member, each pair has its own entries")
+    @Test("at a state version without shared entries, each pair has its own")
     func duringUpgrade() throws {
-        let (deliveries, acknowledgements) = try exchange(version: StateVersion.sharedDeliveries - 1)
+        let (deliveries, acknowledgements) = try exchangeStored(version: StateVersion.sharedDeliveries - 1)
         #expect(deliveries.map(\.count) == Array(repeating: 1, count: 24 * 24))
         #expect(acknowledgements.map(\.count) == Array(repeating: 1, count: 24 * 24))
     }

@@ -204,6 +204,18 @@ struct ClusterReportTests {
         #expect(ClusterReport(cluster).notes.joined().contains(words))
     }
 
+    @Test("a member that holds the state version back is named", arguments: [false, true])
+    func heldBack(isBelowFloor: Bool) throws {
+        var cluster = try cluster([member("n1"), member("n2")], [])
+        cluster.members[1].holdsVersionBack = true
+        cluster.waitsForUpgrade = isBelowFloor ? true : nil
+        #expect(
+            ClusterReport(cluster).summary == [
+                "the state version stays at 1 until you upgrade or remove n2",
+                isBelowFloor ? "unavailable: nothing is served until the upgrade is finished." : "healthy, balanced",
+            ])
+    }
+
     @Test("the summary says for each zone whether its loss is survived")
     func zones() throws {
         var cluster = try cluster([member("n1")], [])

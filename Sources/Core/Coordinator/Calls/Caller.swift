@@ -38,7 +38,9 @@ package struct AuthenticationCall: CoordinatorCall {
     package init(counting fault: ClientFault) { (role, self.fault) = (.client, fault) }
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Void> {
-        .check(caller, as: role, fault: fault, .success(()))
+        var plan: Plan<Void> = .check(caller, as: role, fault: fault, .success(()))
+        plan.needs = .belowFloor()
+        return plan
     }
 }
 

@@ -26,6 +26,7 @@ package struct ClusterCall: OperatorCall {
 
     package init(digest: Bool = false) { wantsDigest = digest }
 
+    var needs: Needs { .belowFloor() }
     var delivery: DeliveryOutcome { .notApplied }
 
     mutating func begin(in node: inout NodeContext) {
@@ -117,13 +118,13 @@ package struct ReadinessCall: CoordinatorCall {
     }
 }
 
-/// Only checks that the caller is an operator and that the shard exists.
+/// Only checks, for a backup, that the caller is an operator and that the shard exists.
 package struct ShardAccessCall: CoordinatorCall {
     let shard: ShardID
 
     package init(shard: ShardID) { self.shard = shard }
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Void> {
-        Plan(cluster.unknownShardRefusal(of: .shard(shard)).map { .failure($0) } ?? .success(()))
+        Plan(cluster.unknownShardRefusal(of: .shard(shard)).map { .failure($0) } ?? .success(()), needs: .belowFloor())
     }
 }

@@ -34,6 +34,8 @@ package struct ClusterView: Hashable, Sendable {
     package var replicationFactor: Int = 0
     /// Whether this node reaches too few members to know how the cluster is.
     package var isMinority: Bool = false
+    /// Whether the state version is too old to be served.
+    package var isBelowFloor: Bool = false
 
     /// A member's state in the registry.
     package enum MemberState: String, Hashable, Sendable, CodedByProxy { case joining, active, draining, lost }
@@ -108,6 +110,8 @@ package struct ClusterView: Hashable, Sendable {
         package var isLeftOut: Bool = false
         /// When the answering node found it dead.
         package var downSince: Timestamp?
+        /// Whether the state version cannot rise until it is upgraded or removed.
+        package var holdsVersionBack: Bool = false
         package init(
             name: String, id: NodeID, http: String, peer: String, state: MemberState, health: Health, zone: String,
             weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int, programVersion: String = ""

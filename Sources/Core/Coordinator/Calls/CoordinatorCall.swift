@@ -87,8 +87,9 @@ package struct Plan<Answer: Sendable> {
         work = refusal.map { .result(.failure($0)) } ?? .operation(operation)
     }
 
-    init(_ result: Result<Answer, Refusal>, as role: Role? = .operator) {
+    init(_ result: Result<Answer, Refusal>, as role: Role? = .operator, needs: Needs = Needs()) {
         self.role = role
+        self.needs = needs
         work = .result(result)
     }
 

@@ -53,7 +53,9 @@ package struct JoinCall: CoordinatorCall, Operation {
 
     package init(_ newcomer: JoiningNode) { self.newcomer = newcomer }
 
-    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[UInt8]> { Plan(self, as: nil) }
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[UInt8]> {
+        Plan(self, as: nil, needs: .belowFloor())
+    }
 
     var delivery: DeliveryOutcome { .unknown }
 
@@ -110,6 +112,7 @@ package struct MemberCall: OperatorCall {
         Self(name: name, isLeaving: true, isCompromised: isCompromised)
     }
 
+    var needs: Needs { .belowFloor() }
     var delivery: DeliveryOutcome { isProposed ? .unknown : .notApplied }
     var endsIfAbandoned: Bool { !isProposed }
 
@@ -177,6 +180,8 @@ package struct UndrainCall: OperatorCall {
 
     package init(name: String) { self.name = name }
 
+    /// A lost member may not be removable while another one is drained.
+    var needs: Needs { .belowFloor() }
     var delivery: DeliveryOutcome { .unknown }
     /// If the caller has gone, a later step of this call could undo the caller's next request.
     var endsIfAbandoned: Bool { true }

@@ -31,6 +31,8 @@ package enum Unavailability: Hashable, Sendable {
     case shutdown
     /// A change that is under way, such as a shard's first configuration or another registration of the client.
     case change
+    /// The state version is below the floor, and its rise waits for the members of these names.
+    case upgrade(waitsFor: [String])
 }
 
 /// The failure of a command or query: it was not executed, or its outcome is unknown.

@@ -84,7 +84,9 @@ package struct RegistryCall<Answer: Sendable>: OperatorCall {
 
 /// Reads the registry, without the cluster's keys.
 package struct RegistryReadCall: CoordinatorCall {
-    package init() {}
+    private let isForBackup: Bool
+
+    package init(isForBackup: Bool = false) { self.isForBackup = isForBackup }
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Registry> {
         Plan(
@@ -92,7 +94,7 @@ package struct RegistryReadCall: CoordinatorCall {
                 var shown: Registry = registry
                 shown.secrets = ClusterSecrets()
                 return shown
-            })
+            }, needs: isForBackup ? .belowFloor() : Needs())
     }
 }
 
@@ -101,7 +103,7 @@ package struct OperatorsCall: CoordinatorCall {
     package init() {}
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[OperatorRecord]> {
-        Plan(RegistryQuery { [uses = cluster.operatorUses] in $0.operatorRecords(uses) })
+        Plan(RegistryQuery { [uses = cluster.operatorUses] in $0.operatorRecords(uses) }, needs: .belowFloor())
     }
 }
 
@@ -137,13 +139,16 @@ extension RegistryCommand {
         case .putSettings(let settings): Needs(version: SettingsChange(settings).stateVersion)
         case .patchSettings(let change): Needs(version: change.stateVersion)
         case .revokeInvite, .spendTicket: Needs(version: StateVersion.console)
-        case .joinBySecret, .noteBackup: Needs(version: StateVersion.clusterSecret)
+        case .joinBySecret: Needs(version: StateVersion.clusterSecret)
+        case .noteBackup: .belowFloor(since: StateVersion.clusterSecret)
+        // The founding node can be removed only if there is another operator than its own.
+        case .changeOperator: .belowFloor()
         case .steerCrawl(_, _, nil): Needs(version: StateVersion.discoveryPasses)
         case .steerCrawl: Needs(version: StateVersion.taskReasons)
         case .noteEra: Needs(version: StateVersion.eras)
         case .found, .setServiceState, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState,
             .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey,
-            .raiseStateVersion, .changeOperator, .noteOperatorUse:
+            .raiseStateVersion, .noteOperatorUse:
             Needs()
         }
     }

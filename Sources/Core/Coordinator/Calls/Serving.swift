@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 // Whether the node takes a request, and how it stops taking them.
 
@@ -27,6 +28,8 @@ extension NodeState {
         if plan.role == nil, case .result(.success) = plan.work { return plan.work }
         if let obstacle = requests.obstacle { throw .because(of: obstacle) }
         if registry.version > 0, registry.stateVersion < plan.needs.version {
+            // A volunteer waits out a 503. After a 409, it would drop its lease with the results.
+            if isBelowFloor { throw .because(of: .upgrade(waitsFor: namesHoldingVersionBack)) }
             throw .conflict("this request needs the new program on every node; finish the upgrade")
         }
         switch (caller, plan.role) {
@@ -45,6 +48,16 @@ extension NodeState {
         return plan.work
     }
 
+    var isBelowFloor: Bool { registry.version > 0 && registry.stateVersion < StateVersion.oldestServed }
+
+    /// Whether another member has not reported the program that the version's next rise needs.
+    func holdsVersionBack(_ member: Registry.Member) -> Bool {
+        let wanted: UInt32 = isBelowFloor ? StateVersion.oldestServed : identity.stateVersion
+        return member.node != identity.node && member.stateVersion < wanted
+    }
+
+    private var namesHoldingVersionBack: [String] { registry.members.filter(holdsVersionBack).map(\.name).sorted() }
+
     /// Whether the registry's leader and at least half of the members are out of reach.
     var isMinority: Bool { registry.version > 0 && !reaches(.registry) && 2 * reachedMembers <= registry.members.count }
 
@@ -55,6 +68,10 @@ extension NodeState {
     func obstacles(isPartial: Bool) -> [String] {
         var reasons: [String] = []
         if registry.version == 0 { reasons.append("there is no registry yet") }
+        if isBelowFloor {
+            let names: String = namesHoldingVersionBack.joined(separator: ", ")
+            reasons.append(names.isEmpty ? "the upgrade is not finished" : "the upgrade waits for \(names)")
+        }
         // Leases and results need only their shards, and no leader of the registry.
         let reachesEnough = isPartial && 2 * shards.count(where: serves) > shards.count
         if !reachesEnough { reasons += missingLeaders }

@@ -36,7 +36,10 @@ package struct TokenCall<Secret: Sendable>: OperatorCall {
 
     /// A token with which nodes join.
     package static func joinToken(uses: Int, expiresInSeconds: Int) -> Self where Secret == [UInt8] {
-        Self(uses: uses, mostUses: CommonLimits.usesPerJoinToken, expiresInSeconds: expiresInSeconds) {
+        Self(
+            needs: .belowFloor(), uses: uses, mostUses: CommonLimits.usesPerJoinToken,
+            expiresInSeconds: expiresInSeconds
+        ) {
             node, expiresAt in
             let secret: [UInt8] = node.random.key()
             let digest: [UInt8] = node.identity.digest(secret)

@@ -14,7 +14,6 @@ struct ShardDuties: Sendable {
     private var awaitingJobs: [Ticket] = []
     /// Whether a ``JobCall`` has started a job since the shard last had none.
     private var hasAwaitedJob: Bool = false
-    private var firstPurge: Duration?
     private var lastPurge: Duration?
     private var purgeTimer = EarliestTimer()
 
@@ -90,13 +89,8 @@ struct ShardDuties: Sendable {
         else { return }
         guard due <= agenda.now.wall else { return schedulePurge(due: due, in: &agenda) }
         lastPurge = agenda.now.monotonic
-        // An older state version would fail every user whose wait has ended while the cluster was off. So a cluster that
-        // starts from older data gets time to raise the version.
-        let first: Duration = firstPurge ?? agenda.now.monotonic
-        firstPurge = first
-        if stateVersion < StateVersion.downtime, agenda.now.monotonic < first + Limits.raisingTime {
-            return schedulePurge(due: due, in: &agenda)
-        }
+        // Nobody can work below the floor, so no waiting account may fail for that time.
+        guard stateVersion >= StateVersion.oldestServed else { return schedulePurge(due: due, in: &agenda) }
         group.withReplica { $0.propose(.shard(.purge), ticket: nil, in: &agenda) }
     }
 }

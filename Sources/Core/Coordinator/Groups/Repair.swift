@@ -237,7 +237,9 @@ package struct RejoinCall: CoordinatorCall, Operation {
 
     package init(key: [UInt8]) { self.key = key }
 
-    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[UInt8]> { Plan(self, as: nil) }
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[UInt8]> {
+        Plan(self, as: nil, needs: .belowFloor())
+    }
 
     var delivery: DeliveryOutcome { .unknown }
     /// The member may have asked another node since.

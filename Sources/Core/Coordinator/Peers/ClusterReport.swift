@@ -41,6 +41,7 @@ extension ClusterView {
                 survey.reports[$0] != nil
             }
             shown.isLeftOut = leftOut.contains(member.node)
+            shown.holdsVersionBack = node.holdsVersionBack(member)
             if shown.health == .dead, let since = node.peers.gossip.deadSince[member.node] {
                 let milliseconds = Int64((node.now.monotonic - since) / .milliseconds(1))
                 shown.downSince = Timestamp(milliseconds: node.now.wall.milliseconds - milliseconds)
@@ -64,6 +65,7 @@ extension ClusterView {
         zones = Self.zones(of: registry, voters)
         replicationFactor = registry.replicationFactor
         isMinority = node.isMinority
+        isBelowFloor = node.isBelowFloor
     }
 
     private static func zones(of registry: Registry, _ groups: GroupTable<WorkingVoters>) -> [Zone] {

@@ -1,4 +1,5 @@
 import HashRing
+import ShardMessages
 import Values
 
 /// Who leads each shard, as far as this node knows. The coordinator publishes the table when it changes, so that a call
@@ -126,7 +127,7 @@ package struct LeaderWait: CoordinatorCall, Operation {
     package init(shard: ShardID) { self.shard = shard }
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Void> {
-        Plan(self, as: nil, unless: cluster.unknownShardRefusal(of: .shard(shard)))
+        Plan(self, as: nil, needs: .belowFloor(), unless: cluster.unknownShardRefusal(of: .shard(shard)))
     }
 
     var delivery: DeliveryOutcome { .notApplied }

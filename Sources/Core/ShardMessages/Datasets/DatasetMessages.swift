@@ -190,7 +190,9 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .follows(let filter, _): Needs(version: StateVersion.datasets, service: filter.service)
         case .asked(let service, _, _): Needs(version: StateVersion.datasets, service: service)
         case .askedLists(let service, _, _): Needs(version: StateVersion.discoveryPasses, service: service)
-        case .named, .all, .progress, .rows: Needs(version: StateVersion.datasets)
+        // A backup lists the datasets.
+        case .all: .belowFloor(since: StateVersion.datasets)
+        case .named, .progress, .rows: Needs(version: StateVersion.datasets)
         case .figures: Needs(version: StateVersion.jobs)
         case .reach(let query): Needs(version: query.stateVersion)
         case .chosenRows: Needs(version: StateVersion.contacts)

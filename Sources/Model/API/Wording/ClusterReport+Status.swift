@@ -28,6 +28,8 @@ extension ClusterReport {
         guard !isDamaged else { return nil }
         switch status {
         case .healthy: return nil
+        // A note names the members that the upgrade waits for.
+        case .unavailable where cluster.healthy: return nil
         case .unavailable: return "an election takes a few seconds; if this lasts longer, read the nodes' logs"
         case .degraded where !absent.isEmpty:
             return "stop no other node, and check that \(absent.map(\.name).joinedWithAnd) \(Self.verb(absent)) running"
@@ -129,6 +131,7 @@ extension ClusterReport {
     }
 
     private var outage: String {
+        if cluster.healthy { return "nothing is served until the upgrade is finished" }
         if !leaderless.isEmpty { return "there is no leader for \(Self.briefly(leaderless))" }
         return isDamaged ? "a damaged replica is not replaced yet" : "the registry has no leader"
     }

@@ -59,6 +59,7 @@ package struct ClusterReport: Sendable {
                 lines.append("\(member.name)'s clock is \(Wording.number(offset)) s off: it leads only if no other can")
             }
         }
+        if let versionNote { lines.append(versionNote) }
         lines += addressNotes + warnings.map { "warning: \($0)" }
         lines += voterNotes + cluster.shards.flatMap(stalls)
         lines += damage(includingReplaced: true)
@@ -68,6 +69,12 @@ package struct ClusterReport: Sendable {
             lines.append("under-replicated: \(cluster.underReplicated) of \(cluster.shards.count) shards")
         }
         return lines + moves
+    }
+
+    private var versionNote: String? {
+        let names: [String] = members.filter { $0.holdsVersionBack == true }.map(\.name)
+        guard !names.isEmpty else { return nil }
+        return "the state version stays at \(cluster.stateVersion) until you upgrade or remove \(names.joinedWithAnd)"
     }
 
     private func healthNote(on member: Cluster.Member) -> String? {

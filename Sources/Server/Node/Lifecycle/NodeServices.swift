@@ -125,7 +125,8 @@ struct NodeServices: ServiceLifecycle.Service {
     }
 
     /// Waits until every group has a ready leader, so that the first call can be authenticated and served. Used only in
-    /// a single-node cluster; with other members, a node serves what it can from the start.
+    /// a single-node cluster; with other members, a node serves what it can from the start. That includes members that
+    /// only the replay of its log shows: one of them may hold the state version back until an operator removes it.
     ///
     /// It sleeps between polls, because replaying the log needs the processor.
     ///
@@ -134,6 +135,7 @@ struct NodeServices: ServiceLifecycle.Service {
         var reasons: [String] = []
         for _ in 0..<Self.readinessPolls {
             if let fault = observer.firstFault ?? observer.damage() { throw fault }
+            if let registry = network.registry, registry.members.count > 1 { return }
             if let found = try? await host.run(ReadinessCall(), for: .node) {
                 if found.isEmpty { return }
                 reasons = found

@@ -17,7 +17,7 @@ extension Endpoints {
             Route(BeginBackup.self) { _, call in
                 try await call.run(AuthenticationCall(as: .operator))
                 // This also brings the node's copy of the registry up to date.
-                let stateVersion = try await call.run(RegistryReadCall()).stateVersion
+                let stateVersion = try await call.run(RegistryReadCall(isForBackup: true)).stateVersion
                 let datasets = try await stateVersion < StateVersion.datasets ? [:] : datasetNumbers(call)
                 guard let found = try environment.backups?.registry() else {
                     throw HTTPProblem.unavailable("This node has no registry yet.")

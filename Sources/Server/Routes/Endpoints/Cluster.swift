@@ -92,6 +92,7 @@ extension Cluster {
             return shown
         }
         minority = view.isMinority ? true : nil
+        waitsForUpgrade = view.isBelowFloor ? true : nil
         func name(of node: NodeID) -> String { names[node] ?? "\(node)" }
         shards = view.shards.map { Shard($0, name: name(of:)) }
         registryReplicas = view.registryReplicas.map { Replica($0, name: name(of:)) }
@@ -131,6 +132,7 @@ extension Cluster.Member {
         silent = member.isSilent ? true : nil
         blocked = member.isBlocked ? true : nil
         leftOut = member.isLeftOut ? true : nil
+        holdsVersionBack = member.holdsVersionBack ? true : nil
         downSince = member.downSince?.date
         certificateExpiresAt = member.warnings?.certificateExpiresAt?.date
         certificateExpired = member.warnings?.isCertificateExpired == true ? true : nil

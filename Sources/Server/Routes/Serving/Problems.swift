@@ -63,6 +63,10 @@ extension Unavailability {
         case .capacity: "The cluster is at its capacity. \(advice)"
         case .shutdown: "This node is shutting down."
         case .change: "The request met another change that is still under way."
+        case .upgrade(let names) where names.isEmpty: "The cluster is finishing its upgrade. \(advice)"
+        case .upgrade(let names):
+            "The cluster's upgrade waits for \(names.joinedWithAnd). An operator must start the new program there, or "
+                + "remove a node that cannot return with dmcheck node remove."
         }
     }
 }

@@ -266,16 +266,36 @@ extension RealNodes {
             }
         }
 
-        @Test("its recovered folder serves, and gives a note no revision that may have been lost", arguments: withEras)
+        @Test(
+            "its recovered folder is whole without the lost node, and reuses no revision of a note", arguments: withEras
+        )
         func recovered(release: String) async throws {
             try await unpack("recovered.tar.gz", of: release)
-            // The lost node is still a member, so the state version stays that of the recording.
-            try await serve(atLeast: StateVersion.eras) { api in
+            try await serve(beforeRise: { try await self.removeLostNode(of: release, at: $0) }) { api in
                 let rows = try await Self.cells(["verdict", "note"], of: "datasets/saved/rows", at: api)
                 #expect(rows == [["dm", "before"], ["dm", ""], ["dm", ""]])
                 let note = try await api.operate(.PUT, "/v1/datasets/saved/notes/\(id("u"))", ["note": "after"])
                 #expect(try #require(note.json["revision"].int) >= 1 << 20)
             }
+        }
+
+        /// It is still a member, so the state version stays that of the recording. Below the floor, a backup still works.
+        private func removeLostNode(of release: String, at api: API) async throws {
+            try await eventually("the recovered groups have leaders") {
+                (try? await api.operate(.GET, "/v1/cluster"))?.json["healthy"] == true
+            }
+            let isBelowFloor = !Self.releases.drop(while: { $0 != "c7d22c1" }).contains(release)
+            let rows = try await api.withoutRetries.operate(.GET, "/v1/datasets/saved/rows")
+            #expect(rows.status == (isBelowFloor ? 503 : 200))
+            #expect(rows.text.contains("upgrade waits for n7") == isBelowFloor, "\(rows.text)")
+            #expect(try await api.call(.GET, "/readyz").status == rows.status)
+            let run = try await shell(
+                """
+                operate() { \(NodeProcess.program) "$@" --url \(api.base) --token-file n1/data/operator.token; }
+                operate node list; operate backup --out saved.backup; operate node remove n7 --wait --timeout 1m
+                """)
+            try #require(run.status == 0, "\(run.errorOutput)")
+            #expect(run.output.contains("until you upgrade or remove n7"), "\(run.output)")
         }
 
         @Test("a new node joins its folder's node and gets the same contents", arguments: sample(releases))
@@ -441,18 +461,19 @@ extension RealNodes {
 
         /// Starts the node. It speaks plain HTTP, because its certificate is not valid by this process's clock.
         func serve(
-            atLeast version: UInt32 = StateVersion.newest, options: [String] = [], _ body: (API) async throws -> Void
+            options: [String] = [], beforeRise: ((API) async throws -> Void)? = nil, _ body: (API) async throws -> Void
         ) async throws {
             try node.launch(["--insecure-http", "--no-work"] + options, command: program)
             try await node.waitUntilFounded(within: .seconds(30))
             let api = API(http: .shared, base: "http://127.0.0.1:\(node.port)", operatorToken: try node.token())
+            try await beforeRise?(api)
             try await node.wait(until: "upgraded", within: .seconds(30)) {
                 (try? await api.operate(.GET, "/v1/jobs/1"))?.status == 404
             }
-            try await node.wait(until: "of state version \(version)", within: .seconds(30)) {
-                try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int ?? 0 >= Int(version)
+            try await node.wait(until: "of the newest state version", within: .seconds(30)) {
+                try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int == Int(StateVersion.newest)
             }
-            if version == StateVersion.newest { try await undoSafeDefaults(at: api) }
+            try await undoSafeDefaults(at: api)
             // That is only the registry's version. A shard logs its new version before it logs this digest.
             try await eventually("every shard has that version") {
                 let shards = try await api.operate(.GET, "/v1/cluster?digest=true").json["shards"].array
