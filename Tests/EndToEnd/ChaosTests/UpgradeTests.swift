@@ -26,21 +26,20 @@ final class UpgradeTests {
     func rollingUpgrade() async throws {
         try await MixedCluster.run(in: #require(folder), oldProgram: #require(oldProgram)) { cluster in
             let heldLease = try await fill(cluster)
-            let followers = oldStateVersion >= StateVersion.reach ? try await MixedFollowers(in: cluster) : nil
-            let crawl = oldStateVersion >= StateVersion.relationsAndTrust ? try await MixedCrawl(in: cluster) : nil
-            let stopped =
-                oldStateVersion >= StateVersion.discoveryPasses ? try await MixedStoppedCrawl(in: cluster) : nil
-            try await crawl?.advance(at: 1)
+            let followers = try await MixedFollowers(in: cluster)
+            let crawl = try await MixedCrawl(in: cluster)
+            let stopped = try await MixedStoppedCrawl(in: cluster)
+            try await crawl.advance(at: 1)
             try await cluster.replace(1, with: .new)
             // This comes before the other datasets on Bluesky, which must stay unchecked.
-            try await followers?.nextMonth(by: .new, at: 2)
+            try await followers.nextMonth(by: .new, at: 2)
             try await checkMixed(cluster)
             let steps: [(Int, MixedCluster.Version)] = [
                 (1, .old), (4, .new), (1, .new), (2, .new), (5, .old), (3, .new),
             ]
             for (number, version) in steps {
-                try await crawl?.advance(at: min(number, cluster.nodes.count))
-                try await stopped?.advance(at: min(number, cluster.nodes.count))
+                try await crawl.advance(at: min(number, cluster.nodes.count))
+                try await stopped.advance(at: min(number, cluster.nodes.count))
                 if number > cluster.nodes.count {
                     try await cluster.join(number, with: version)
                 } else {
@@ -48,15 +47,15 @@ final class UpgradeTests {
                 }
                 try await checkMixed(cluster)
             }
-            try await crawl?.advance(at: 5)
+            try await crawl.advance(at: 5)
             try await cluster.replace(5, with: .new)
             if oldStateVersion < StateVersion.safeDefaults { try await cluster.undoSafeDefaults() }
             try await checkUpgraded(cluster, heldLease: heldLease)
-            try await crawl?.finish(at: 5)
-            try await stopped?.finish(at: 5)
+            try await crawl.finish(at: 5)
+            try await stopped.finish(at: 5)
             try await checkNewFeatures(cluster)
             try await checkDatasets(cluster)
-            try await followers?.nextMonth(by: .old, at: 3)
+            try await followers.nextMonth(by: .old, at: 3)
             try await checkDigests(at: cluster.node(3))
             print(
                 "the upgrade from state version \(oldStateVersion) works: \(cluster.imported) users were checked "
@@ -79,6 +78,7 @@ final class UpgradeTests {
     private func fill(_ cluster: MixedCluster) async throws -> String {
         let node = cluster.node(1)
         oldStateVersion = try #require(try await node.call(.GET, "/v1/cluster").json["stateVersion"].int)
+        try #require(oldStateVersion >= StateVersion.oldestServed, "only the preceding release serves beside this one")
         try await node.call(
             .PATCH, "/v1/settings", ["unreportedUsersPerSource": 1_000_000, "malfunction": ["enabled": false]])
         try await node.call(.PUT, "/v1/services/dmcheck", ["redundancy": 2, "bucketSize": 20])
@@ -101,13 +101,9 @@ final class UpgradeTests {
     private func checkMixed(_ cluster: MixedCluster) async throws {
         for node in cluster.nodes {
             try await checkOldCalls(at: node)
-            // These features came with state version 3.
-            if node.version == .new, oldStateVersion < 3 { try await checkNewFeaturesAreRefused(at: node) }
-            if node.version == .new, oldStateVersion < StateVersion.datasets {
-                try await checkDatasetsAreRefused(at: node)
-            } else if oldStateVersion >= StateVersion.accounts {
-                try await checkOldDatasets(at: node)
-            }
+            try await checkOldDatasets(at: node)
+            try await checkOldNotes(at: node)
+            try await checkOldContacts(at: node)
         }
         let node = try #require(cluster.nodes.last)
         try await node.call(.GET, "/v1/cluster") { $0["stateVersion"].int == oldStateVersion }
@@ -150,38 +146,7 @@ final class UpgradeTests {
         try await node.call(.DELETE, client, as: id, status: [204])
     }
 
-    private func checkNewFeaturesAreRefused(at node: Member) async throws {
-        let calls: [(HTTPMethod, String, JSON?)] = [
-            (.PUT, "/v1/services/friends", ["schema": "users"]),
-            (.PUT, "/v1/services/manual", ["trust": "sampled"]),
-            (.POST, "/v1/known", ["users": [["screenName": "known", "verdict": "dm"]]]),
-            (.POST, "/v1/clients/1/revert", [:]),
-            (.GET, "/v1/users/early/relations", nil),
-            (.DELETE, "/v1/users/early?block=true", nil),
-        ]
-        for (method, path, body) in calls {
-            try await node.call(method, path, body, status: [409]) {
-                $0["detail"].string?.contains("finish the upgrade") == true
-            }
-        }
-        try await node.call(.GET, "/v1/services/followers", status: [404])
-        for path in ["/dashboard/users/early", "/dashboard/clients/1"] { try await node.call(.GET, path) }
-    }
-
-    private func checkDatasetsAreRefused(at node: Member) async throws {
-        let calls: [(HTTPMethod, String, String?)] = [
-            (.PUT, "/people", "screenName\nrefused\n"), (.GET, "", nil), (.GET, "/people/export", nil),
-            (.DELETE, "/people", nil),
-        ]
-        for (method, path, file) in calls {
-            try await node.call(method, "/v1/datasets\(path)", csv: file, status: [409]) {
-                $0["detail"].string?.contains("finish the upgrade") == true
-            }
-        }
-        try await node.call(.GET, "/v1/users/refused", status: [404])
-    }
-
-    /// Nodes of both versions add, recheck and replace a dataset alike. Its terms must wait for the upgrade.
+    /// Nodes of both versions add, recheck and replace a dataset alike.
     private func checkOldDatasets(at node: Member) async throws {
         // The volunteers' counts stay as they are, because these accounts are on Bluesky.
         let file = "handle,did\nsame.example,\nmixed\(lastClient).example,did:plc:mixed\(lastClient)\n"
@@ -190,45 +155,15 @@ final class UpgradeTests {
         }
         try await node.call(.POST, "/v1/datasets/mixed/rechecks", [:])
         for path in ["", "/export", "/graph"] { try await node.call(.GET, "/v1/datasets/mixed\(path)") }
-        if oldStateVersion >= StateVersion.reach { return try await checkOldNotes(at: node) }
-        guard node.version == .new else { return }
-        for change in [["from": "me.example"], ["source": "https://bsky.app/profile/me.example/followers"]] as [JSON] {
-            try await node.call(.PATCH, "/v1/datasets/mixed", change, status: [409])
-        }
-        try await node.call(.PUT, "/v1/datasets/other?from=me.example", csv: file, status: [409])
-        try await node.call(
-            .PUT, "/v1/datasets/mixed/notes/did:plc:mixed\(lastClient)", ["contacted": true], status: [409])
-        guard oldStateVersion < StateVersion.jobs else { return }
-        try await node.call(.PATCH, "/v1/datasets/mixed", ["everySeconds": 60], status: [409])
-        try await node.call(.PUT, "/v1/datasets/other?maxAgeSeconds=0", csv: file, status: [409])
     }
 
-    /// Nodes of both versions change notes alike. If the old ones lack contacts, marks and what needs the ticks of other
-    /// datasets must wait.
+    /// Nodes of both versions change notes alike.
     private func checkOldNotes(at node: Member) async throws {
         let file = "handle,did,sent\nnoted.example,did:plc:noted,yes\n"
         let note = "/v1/datasets/noted/notes/did:plc:noted"
         try await node.call(.PUT, "/v1/datasets/noted?replace=true", csv: file, status: [200, 201])
         try await node.call(.PUT, note, ["contacted": true, "note": "kept"]) { $0["note"] == "kept" }
         try await node.call(.GET, "/v1/datasets/noted/view") { $0["rows"][0]["cells"].array.last == "kept" }
-        if oldStateVersion >= StateVersion.contacts { return try await checkOldContacts(at: node) }
-        guard node.version == .new else { return }
-        let calls: [(HTTPMethod, String, JSON?)] = [
-            (.PUT, note, ["doNotContact": true]), (.PUT, note, ["note": "other", "revision": 1]), (.GET, note, nil),
-            (.GET, "/v1/datasets/noted/export?notContacted=true", nil), (.GET, "/v1/datasets/noted/view?rows=0", nil),
-            (.GET, "/v1/export?what=do-not-contact", nil), (.DELETE, "/v1/do-not-contact/did:plc:noted", nil),
-        ]
-        for (method, path, body) in calls { try await node.call(method, path, body, status: [409]) }
-        try await node.call(.PUT, "/v1/datasets/other?contactedColumn=sent", csv: file, status: [409])
-        let profile = "https://bsky.app/profile/me.example"
-        for source in ["\(profile)/followers \(profile)/follows", "\(profile)/post/news/liked-by"] {
-            try await node.call(.PATCH, "/v1/datasets/noted", ["source": .string(source)], status: [409])
-            try await node.call(
-                .PUT, "/v1/datasets/other?source=\(source.replacing(" ", with: "+"))", csv: file, status: [409])
-        }
-        let marked =
-            "handle,accountID,currentName,verdict,checkedAt,flags\nnoted.example,did:plc:noted,,,,doNotContact\n"
-        try await node.call(.PUT, "/v1/datasets/other", csv: marked, status: [409])
     }
 
     /// Nodes of both versions take ticks from a file, revisions, marks and several groups alike. Only the mark stays.
@@ -283,13 +218,11 @@ final class UpgradeTests {
         try await cluster.node(5).call(.PUT, "/v1/datasets/people?replace=true", csv: file, status: [200, 201]) {
             $0["done"].int == oldResults.count && $0["waiting"] == 0
         }
-        if oldStateVersion >= StateVersion.accounts {
-            // A dataset of the old nodes takes senders.
-            try await cluster.node(5).call(.PATCH, "/v1/datasets/mixed", ["from": "me.example"]) {
-                $0["from"] == ["me.example"]
-            }
+        // A dataset of the old nodes takes senders.
+        try await cluster.node(5).call(.PATCH, "/v1/datasets/mixed", ["from": "me.example"]) {
+            $0["from"] == ["me.example"]
         }
-        if oldStateVersion >= StateVersion.reach { try await checkContacts(at: cluster.node(5)) }
+        try await checkContacts(at: cluster.node(5))
         try await cluster.replace(2, with: .new)
         func answers(_ rows: [JSON]) -> [[JSON]] { rows.map { [$0["screenName"], $0["verdict"]] } }
         for node in cluster.nodes {

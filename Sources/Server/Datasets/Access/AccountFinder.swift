@@ -106,7 +106,7 @@ extension DatasetAccess {
     /// Gives each user that has only an id the key under which its account is stored, so that it is not checked twice.
     package func underStoredKeys(_ users: [UserReference]) async throws -> [UserReference] {
         let places = users.indices.filter { users[$0].screenName.isID }
-        guard !places.isEmpty, try await stateVersion() >= StateVersion.jobs else { return users }
+        guard !places.isEmpty else { return users }
 
         var users = users
         for (place, found) in try await zip(

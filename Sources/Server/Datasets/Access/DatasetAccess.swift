@@ -87,11 +87,6 @@ package struct DatasetAccess: Sendable {
 
     package func shards() async throws -> [ShardID] { ShardID.all(count: try await run(RegistryReadCall()).shardCount) }
 
-    /// The ``StateVersion`` in force. It rises only when all nodes are upgraded.
-    package func stateVersion(patiently: Bool = true) async throws -> UInt32 {
-        try await run(RegistryReadCall(), patiently: patiently).stateVersion
-    }
-
     /// Repeats a command in every shard until that shard is done, and returns the sum of the steps' counts.
     @discardableResult
     func runInAllShards(_ command: @escaping @Sendable (_ row: Int) -> DatasetCommand) async throws -> DatasetStep {
@@ -160,9 +155,7 @@ package struct DatasetAccess: Sendable {
 
     /// The id of the sender, in any dataset, that has this name or `id:ID`.
     package func sender(named name: ScreenName) async throws -> AccountID? {
-        guard name.platform == .bluesky, environment.registry()?.stateVersion ?? 0 >= StateVersion.reach else {
-            return nil
-        }
+        guard name.platform == .bluesky else { return nil }
         let senders: [Sender] = try await allRecords(patiently: false).flatMap { $0.terms?.senders?.all ?? [] }
         return senders.first { $0.name == name || $0.id != nil && $0.id == name.id }?.id
     }
@@ -180,9 +173,6 @@ package struct DatasetAccess: Sendable {
     package func recheck(_ record: DatasetRecord, olderThanSeconds seconds: Int?) async throws -> DatasetStep {
         let moment: Timestamp =
             seconds.map { environment.clocks.time($0, before: environment.now()) } ?? Timestamp(milliseconds: .max)
-        guard try await stateVersion() >= StateVersion.jobs else {
-            return try await runInAllShards { .recheck(record.id, olderThan: moment, from: $0) }
-        }
         var change = DatasetChange()
         change.recheckUpTo = moment
         return try await apply(change, to: record.name)

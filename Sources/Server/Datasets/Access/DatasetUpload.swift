@@ -91,25 +91,14 @@ package struct DatasetUpload: Sendable {
     private func store(with access: DatasetAccess, paidMaxAge: Int?, from source: Source) async throws -> (
         hasReplaced: Bool, notes: ReadingNotes
     ) {
-        // During an upgrade, a dataset with default options is added without terms. One with other options is refused.
-        let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
-        let stateVersion: UInt32 = try await access.stateVersion(patiently: false)
-        // A cluster that has old nodes refuses this, before the file is read.
-        if settings.stateVersion >= StateVersion.reach { _ = try await access.ask(.activity([]), patiently: false) }
-        if keepsGroup || contactedColumn != nil || settings.stateVersion >= StateVersion.contacts {
-            try await access.requireContacts()
-        }
-        let old: DatasetRecord? =
-            replaces && stateVersion >= StateVersion.jobs ? try await access.existingRecord(named: name) : nil
-        let predecessor: DatasetID? = stateVersion >= StateVersion.reach ? old?.id : nil
+        let stateVersion: UInt32 = try await access.run(RegistryReadCall(), patiently: false).stateVersion
+        let old: DatasetRecord? = replaces ? try await access.existingRecord(named: name) : nil
         let now: Timestamp = access.environment.now()
-        var terms: DatasetTerms? =
-            stateVersion >= StateVersion.jobs || !isUsual
-            ? old?.terms?.replaced(by: settings, of: predecessor, keepingGroup: keepsGroup, at: now)
-                ?? DatasetTerms(settings, at: now) : nil
-        if old == nil, stateVersion >= StateVersion.safeDefaults { terms?.paidMaxAgeSeconds = paidMaxAge }
-        var owners: RowOwners?
-        if let terms { owners = try await RowOwners(under: terms, replacing: old?.id, with: access) }
+        var terms: DatasetTerms =
+            old?.terms?.replaced(by: settings, of: old?.id, keepingGroup: keepsGroup, at: now)
+            ?? DatasetTerms(settings, at: now)
+        if old == nil, stateVersion >= StateVersion.safeDefaults { terms.paidMaxAgeSeconds = paidMaxAge }
+        let owners: RowOwners = try await RowOwners(under: terms, replacing: old?.id, with: access)
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
             throw Refusal.internalError("an upload got no id")
         }
@@ -134,7 +123,7 @@ package struct DatasetUpload: Sendable {
                     if row.cells.remarks?.unknownFlag != nil {
                         record.rowsWithUnknownFlags = [record.rowsWithUnknownFlags.first ?? number, number]
                     }
-                    return row.stored(as: number, version: stateVersion)
+                    return row.stored(as: number)
                 }
                 count += rows.count
                 guard !numbered.isEmpty else { return }
@@ -142,19 +131,17 @@ package struct DatasetUpload: Sendable {
                     record.hasFiledContacts = true
                     if contact.note != RowNote() { record.hasFiledNotes = true }
                 }
-                try await owners?.assign(&numbered)
+                try await owners.assign(&numbered)
                 try await access.run(DatasetRowsCall(dataset: id, rows: numbered))
             }
             record.title = title ?? name.text
             record.about = about ?? ""
-            record.questions = terms?.questions ?? settings.questions
+            record.questions = terms.questions
             record.headings = layout.headings
             record.accountColumn = layout.accountColumn
-            terms?.group?.filedTitles = titles
+            terms.group?.filedTitles = titles
             record.terms = terms
-            try await access.runInAllShards { [terms] _ in
-                terms.map { .adoptUnder($0, id, lane) } ?? .adopt(id, settings.questions, lane)
-            }
+            try await access.runInAllShards { [terms] _ in .adoptUnder(terms, id, lane) }
             if record.hasFiledContacts { try await access.waitForFiledContacts() }
             replaced = try await access.step(.publish(record, replacing: replaces)).dropped
         } catch {
@@ -167,7 +154,7 @@ package struct DatasetUpload: Sendable {
         // The dataset is there now. If this fails, a job of each shard erases the old rows.
         try? await access.erase(replaced)
         var notes: ReadingNotes = layout.notes
-        if let group = terms?.group,
+        if let group = terms.group,
             let other = group.filedTitles.first(where: { group.titles.position(of: $0) == nil })
         {
             notes.hints.append(

@@ -21,18 +21,15 @@ struct RowOwners: Sendable {
     /// The rows of the replaced dataset that are stored with another user than the one under their name. Only renamed
     /// accounts have such rows.
     private var moved: [ScreenName: UserAddress] = [:]
-    /// `nil` while the cluster has nodes that cannot store a row under another row's name.
-    private var newAccounts: NewAccounts?
+    private let newAccounts: NewAccounts
 
     init(under terms: DatasetTerms, replacing replaced: DatasetID?, with access: DatasetAccess) async throws {
         finder = AccountFinder(access: access)
         self.terms = terms
         clocks = access.environment.clocks
         self.replaced = replaced
+        newAccounts = NewAccounts(folder: access.environment.scratchFolder)
         try await finder.catchUp()
-        if try await access.stateVersion() >= StateVersion.reach {
-            newAccounts = NewAccounts(folder: access.environment.scratchFolder)
-        }
         guard let replaced else { return }
         for shard in try await access.shards() {
             var next: Int? = 0
@@ -59,7 +56,7 @@ struct RowOwners: Sendable {
                 unknownIDs.append((place, label))
             }
         }
-        if let newAccounts, !unknownIDs.isEmpty { rows = try await newAccounts.shareUsers(among: rows, at: unknownIDs) }
+        if !unknownIDs.isEmpty { rows = try await newAccounts.shareUsers(among: rows, at: unknownIDs) }
     }
 
     private func owner(ofID label: ScreenName, named name: ScreenName?, _ found: AccountFinder.Found) -> UserAddress? {

@@ -120,16 +120,8 @@ struct UploadRow: PackedRecord {
     /// Must be encoded last, because its optional trailing fields would swallow a later field.
     var cells: StoredCells
 
-    /// The row as all nodes can read it while this state version is in force.
-    func stored(as number: Int, version: UInt32) -> DatasetRow {
-        var known: StoredCells = cells
-        if version < StateVersion.reach {
-            known = StoredCells(
-                cells: cells.cells, earlier: cells.earlier, look: version >= StateVersion.jobs ? cells.look : nil)
-        }
-        // An older node would show a plain verdict, so during an upgrade a doubtful row is invalid.
-        let keepsAccount: Bool = cells.isDoubtful != true || version >= StateVersion.reach
-        var row = DatasetRow(number: number, user: keepsAccount ? user : nil, cells: known.bytes)
+    func stored(as number: Int) -> DatasetRow {
+        var row = DatasetRow(number: number, user: user, cells: cells.bytes)
         row.contact = contact.isEmpty ? nil : contact
         return row
     }

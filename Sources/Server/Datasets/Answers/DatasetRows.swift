@@ -122,9 +122,7 @@ package struct DatasetRows: Sendable {
 
     private func contacts(of accounts: [AccountID]) async throws -> [Contact] {
         guard contacts != .omitted else { return [] }
-        return try await access.stateVersion() >= StateVersion.contacts
-            ? access.contacts(of: accounts, in: record, withHistory: contacts == .withHistory)
-            : access.contactsDuringUpgrade(of: accounts, in: record)
+        return try await access.contacts(of: accounts, in: record, withHistory: contacts == .withHistory)
     }
 
     /// A shard answers from the last checks of its own user only. The whole history is needed in two cases: if the user

@@ -13,8 +13,7 @@ package actor AnswerCopies {
     private struct State: Equatable {
         let record: DatasetRecord
         let progress: DatasetProgress
-        /// `nil` during an upgrade, while some nodes do not know the query.
-        let appliedIndexes: [UInt64]?
+        let appliedIndexes: [UInt64]
 
         var isBeingChecked: Bool { progress.accounts(where: \.isWaiting) > 0 }
     }
@@ -65,12 +64,10 @@ package actor AnswerCopies {
         async throws -> (copy: AnswerCopy, outdatedSince: Timestamp?)
     {
         let askedAt: ContinuousClock.Instant = .now
-        let version: UInt32 = try await access.stateVersion()
-        let versionTellsChanges: Bool = version >= StateVersion.reach
-        let indexes: [UInt64]? = versionTellsChanges ? try await access.run(QueryCall.appliedIndexes()) : nil
+        let indexes: [UInt64] = try await access.run(QueryCall.appliedIndexes())
         let state = State(record: record, progress: progress, appliedIndexes: indexes)
         func isPresent(_ entry: Entry) -> Bool {
-            versionTellsChanges && entry.state == state || entry.state.record == record && entry.begun > askedAt
+            entry.state == state || entry.state.record == record && entry.begun > askedAt
         }
         var mayBeBehind: Bool = mayBeBehind
         while true {
@@ -80,11 +77,10 @@ package actor AnswerCopies {
             }
             if let stale {
                 if state.isBeingChecked, Self.needsRenewal(stale), obstacle(toReading: state) == nil {
-                    read(state, stateVersion: version, keeping: stale, with: access)
+                    read(state, keeping: stale, with: access)
                 }
                 let copy: AnswerCopy = try await stale.copy.value
-                let hasAllContacts: Bool =
-                    version >= StateVersion.contacts ? try await copy.catchUp(with: record, access) : true
+                let hasAllContacts: Bool = try await copy.catchUp(with: record, access)
                 // Many contacts change at once while those of a file get their ids.
                 if hasAllContacts || state.isBeingChecked { return (copy, stale.readAt) }
                 mayBeBehind = false
@@ -92,7 +88,7 @@ package actor AnswerCopies {
                 await noteEnd(ofReadingAt: other.begun)
                 try Task.checkCancellation()
             } else {
-                return (try await read(state, stateVersion: version, with: access).copy.value, nil)
+                return (try await read(state, with: access).copy.value, nil)
             }
         }
     }
@@ -123,12 +119,12 @@ package actor AnswerCopies {
     ///
     /// - Parameter stale: the copy that is served until this one is made.
     @discardableResult
-    private func read(_ state: State, stateVersion: UInt32, keeping stale: Entry? = nil, with access: DatasetAccess)
+    private func read(_ state: State, keeping stale: Entry? = nil, with access: DatasetAccess)
         -> Entry
     {
         let progress = Progress()
         let task = Task.detached {
-            let version: Int = stateVersion >= StateVersion.contacts ? try await access.contactsVersion() : 0
+            let version: Int = try await access.contactsVersion()
             let copy = try AnswerCopy(of: state.record, contactsVersion: version, in: access.environment.scratchFolder)
             var rows = DatasetRows(of: state.record, with: access)
             var page: [DatasetRows.Row]? = try await rows.next()

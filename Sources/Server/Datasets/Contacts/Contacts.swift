@@ -11,14 +11,9 @@ extension DatasetAccess {
     /// The name under which the caller's ticks and marks are stored.
     var author: String? { if case .operator(let name, _) = caller { name } else { nil } }
 
-    /// - Throws: the ``Refusal`` that says why, if the cluster has nodes of an earlier release.
-    package func requireContacts() async throws {
-        _ = try await contactsVersion(patiently: false)
-    }
-
     /// The present ``ContactChanges/version``.
-    func contactsVersion(patiently: Bool = true) async throws -> Int {
-        try await run(QueryCall.contactChanges(after: Self.beyondAll), patiently: patiently).version
+    func contactsVersion() async throws -> Int {
+        try await run(QueryCall.contactChanges(after: Self.beyondAll)).version
     }
 
     /// Returns when the catalog has the contacts that the shards have handed over so far.
@@ -32,7 +27,6 @@ extension DatasetAccess {
     ///
     /// - Throws: a ``Refusal`` if the dataset has neither a row, nor a tick, nor a note for the account.
     package func note(about account: AccountID, in record: DatasetRecord) async throws -> DatasetNote {
-        try await requireContacts()
         let contact: Contact = try await contacts(of: [account], in: record, withHistory: true)[0]
         if contact.note == RowNote() { try await require(account, in: record) }
         return DatasetNote(contact)
@@ -40,10 +34,6 @@ extension DatasetAccess {
 
     /// - Throws: a ``Refusal`` if the dataset has no such account, or if the edit would replace a text unseen.
     package func apply(_ edit: NoteEdit, to account: AccountID, in record: DatasetRecord) async throws -> DatasetNote {
-        if edit.revision == nil, edit.isMarked == nil, try await stateVersion(patiently: false) < StateVersion.contacts
-        {
-            return try await applyDuringUpgrade(edit, to: account, in: record)
-        }
         // This also waits for the contacts of the dataset's file, which would otherwise undo the edit.
         let known: DatasetNote = try await note(about: account, in: record)
         guard edit.contacted != nil || edit.text != nil || edit.isMarked != nil else { return known }
@@ -56,18 +46,6 @@ extension DatasetAccess {
         // A tick keeps its first author, so of two operators who tick at once, only one finds their own name.
         if edit.contacted == true { answer.isNewContact = known.contactedAt == nil && contact.contactedBy == author }
         return answer
-    }
-
-    private func applyDuringUpgrade(_ edit: NoteEdit, to account: AccountID, in record: DatasetRecord) async throws
-        -> DatasetNote
-    {
-        // Ask first, so that a cluster without notes answers 409 and not 404.
-        var notes: [RowNote] = try await ask(.notes(record.name, [account]), patiently: false).notes
-        try await require(account, in: record)
-        if edit != NoteEdit() {
-            notes = try await perform(.note(record.name, account, contacted: edit.contacted, text: edit.text)).notes
-        }
-        return DatasetNote(notes.first ?? RowNote())
     }
 
     private func require(_ account: AccountID, in record: DatasetRecord) async throws {
@@ -91,25 +69,14 @@ extension DatasetAccess {
 
     // MARK: Many accounts
 
-    /// The contacts of the accounts, in their order.
+    /// The contacts of the accounts, in their order. An answer may end after some of the accounts, and the others are then
+    /// asked for again.
     func contacts(of accounts: [AccountID], in record: DatasetRecord, withHistory: Bool) async throws -> [Contact] {
         let options = ContactQuery.Options(withHistory: withHistory, waitsForFiles: record.hasFiledContacts)
-        return try await inBatches(accounts) { try await run(QueryCall.contacts(of: $0, in: record.name, options)) }
-    }
-
-    /// The same for a cluster with nodes of an earlier release, where a dataset has only its own notes.
-    func contactsDuringUpgrade(of accounts: [AccountID], in record: DatasetRecord) async throws -> [Contact] {
-        guard record.hasNotes else { return accounts.map { _ in Contact() } }
-        return try await inBatches(accounts) { try await ask(.notes(record.name, $0)).notes.map(Contact.init) }
-    }
-
-    /// An answer may end after some of the accounts, and the others are then asked for again.
-    private func inBatches(_ accounts: [AccountID], read: ([AccountID]) async throws -> [Contact]) async throws
-        -> [Contact]
-    {
         var found: [Contact] = []
         while found.count < accounts.count {
-            let some: [Contact] = try await read(Array(accounts[found.count...].prefix(CommonLimits.rowsPerEntry)))
+            let batch: [AccountID] = Array(accounts[found.count...].prefix(CommonLimits.rowsPerEntry))
+            let some: [Contact] = try await run(QueryCall.contacts(of: batch, in: record.name, options))
             guard !some.isEmpty else {
                 throw Refusal.internalError("the catalog's answer has none of the requested notes")
             }
@@ -167,14 +134,10 @@ extension DatasetAccess {
 }
 
 extension DatasetNote {
-    fileprivate init(_ stored: RowNote) {
-        self.init()
-        contactedAt = stored.contactedAt?.date
-        note = stored.text
-    }
-
     init(_ contact: Contact) {
-        self.init(contact.note)
+        self.init()
+        contactedAt = contact.note.contactedAt?.date
+        note = contact.note.text
         contactedBy = contact.contactedBy
         revision = contact.revision
         doNotContact = contact.isMarked

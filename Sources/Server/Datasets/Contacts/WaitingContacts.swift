@@ -93,7 +93,6 @@ extension DatasetAccess {
 
     /// Whether an account is marked, under its id or in a row of these users that has none yet.
     package func isMarked(_ account: AccountID?, under keys: [ScreenName]) async throws -> Bool {
-        guard try await stateVersion(patiently: false) >= StateVersion.contacts else { return false }
         let records: [DatasetRecord] = try await allRecords(patiently: false).filter(\.hasFiledContacts)
         if !records.isEmpty, try await rows(of: keys, in: records).contains(where: { $0.row.filed?.isMarked == true }) {
             return true

@@ -94,7 +94,8 @@ package struct FollowGraph: Sendable {
         }
         let own: [OwnColumn] = format == .graphml ? try chooseColumns(in: collection) : []
         try await declareAskedAccounts(in: collection) { values(of: $0, outside) }
-        let hasSteps = try await isOfCrawl && (format == .graphml || dataset != nil)
+        // Whether the nodes have `depth` and `list`.
+        let hasSteps = lists.dataset == nil && (format == .graphml || dataset != nil)
         if hasSteps { try await addListStates(to: collection) }
         try await addFollows(to: collection)
         if hasSteps, format == .graphml { try await collection.steps.findDepths() }
@@ -188,11 +189,6 @@ package struct FollowGraph: Sendable {
         }
     }
 
-    /// Whether the nodes have `depth` and `list`. During an upgrade, some shards cannot tell them.
-    private var isOfCrawl: Bool {
-        get async throws { try await access.stateVersion() >= StateVersion.discoveryPasses && lists.dataset == nil }
-    }
-
     private func addListStates(to collection: FollowCollection) async throws {
         try await access.readAll(.askedLists(lists.service, asOf: lists.asOf), pageSize: CommonLimits.pageItems) {
             try $0.forEach(collection.steps.add)
@@ -212,11 +208,9 @@ package struct FollowGraph: Sendable {
         try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { pieces in
             for piece in pieces where try lists.dataset == nil || collection.counts(piece) { try collection.add(piece) }
         }
-        if try await access.stateVersion() >= StateVersion.jobs {
-            let finder = AccountFinder(access: access)
-            try await finder.catchUp()
-            try await collection.addChecks(from: finder, asOf: lists.asOf, rowsDecide: lists.dataset != nil)
-        }
+        let finder = AccountFinder(access: access)
+        try await finder.catchUp()
+        try await collection.addChecks(from: finder, asOf: lists.asOf, rowsDecide: lists.dataset != nil)
         try await collection.resolve()
     }
 

@@ -27,7 +27,6 @@ package struct DatasetPace {
     // MARK: The curve
 
     package func curve() async throws -> DatasetCurve {
-        guard try await access.stateVersion() >= StateVersion.jobs else { return DatasetCurve() }
         let asked: Timestamp = record.questions.compactMap { record.terms?.asked($0) }.min() ?? record.createdAt
         let start: Timestamp = max(asked, record.lastRecheck(try await access.figures(of: record)) ?? asked)
         let isSample: Bool = progress.rows > Self.stretches * Self.rowsPerStretch

@@ -18,18 +18,16 @@ extension DatasetAccess {
         let isSettled: Bool = zip(records, progress).contains { $0.hasSenders && $1?.accounts(where: \.isWaiting) == 0 }
         let registry: Registry = try await run(RegistryReadCall())
         let ids: [DatasetID] = records.map(\.id)
-        let hasContacts: Bool = registry.stateVersion >= StateVersion.contacts
         // These follow the progress, so that they are final when nothing waits. They are read side by side, because on
         // a busy node each read waits for the writes before it.
         async let obstaclesRead: Obstacles? =
             isWaiting
             ? Obstacles(reasons: WaitingReasons(registry: registry, totals: totals(), asking: self))
             : nil
-        async let figuresRead: [DatasetFigures?] =
-            registry.stateVersion < StateVersion.jobs ? ids.map { _ in nil } : run(QueryCall.figures(of: ids))
-        async let talliesRead: [DatasetTally]? = hasContacts ? run(QueryCall.tallies(of: ids)) : nil
+        async let figuresRead: [DatasetFigures] = run(QueryCall.figures(of: ids))
+        async let talliesRead: [DatasetTally] = run(QueryCall.tallies(of: ids))
         async let markedRead: [DatasetID: DatasetProgress] = countsOfMarked(
-            in: hasContacts ? records.filter(\.hasSenders).map(\.id) : [], isExact: isSettled)
+            in: records.filter(\.hasSenders).map(\.id), isExact: isSettled)
         let (obstacles, figures, tallies, marked) = try await (obstaclesRead, figuresRead, talliesRead, markedRead)
         return records.indices.compactMap { index in
             let record: DatasetRecord = records[index]
@@ -38,11 +36,10 @@ extension DatasetAccess {
             dataset.waitingFor =
                 obstacles?.sentences(for: record, progress, environment.ownVolunteer(for: record)) ?? []
             dataset.describeTerms(of: record, progress, registry, now: environment.now())
-            guard let figures = figures[index] else { return dataset }
-            dataset.describeAnswers(of: record, progress, figures)
-            obstacles?.describePace(of: &dataset, record, progress, figures, now: environment.now())
+            dataset.describeAnswers(of: record, progress, figures[index])
+            obstacles?.describePace(of: &dataset, record, progress, figures[index], now: environment.now())
             if let work = privateWork[index] { dataset.describePrivateWork(work, of: record, progress) }
-            if let tally = tallies?[index] { dataset.describeContacts(of: record, tally, marked: marked[record.id]) }
+            dataset.describeContacts(of: record, tallies[index], marked: marked[record.id])
             return dataset
         }
     }

@@ -96,15 +96,10 @@ extension Endpoints {
         guard let secret = SecretHash(ofSecret: given.secret.utf8) else {
             throw HTTPProblem.invalidFields("secret has an invalid format.", field: "secret")
         }
-        var capability: ShardMessages.Capability? = given.capability.map { ShardMessages.Capability($0) }
-        // During an upgrade the answer shows that it was not taken.
-        if stateVersion < StateVersion.accounts { capability?.byID = false }
         var registration = ShardMessages.Registration(
-            screenName: given.screenName, secret: secret, capability: capability,
-            invited: false)
-        if stateVersion >= StateVersion.accounts {
-            registration.displayName = given.displayName?.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-        }
+            screenName: given.screenName, secret: secret,
+            capability: given.capability.map { ShardMessages.Capability($0) }, invited: false)
+        registration.displayName = given.displayName?.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         let registered: Upserted<ClientRecord> = try await call.run(
             RegistrationCall(client: id, registration: registration, invite: given.invite.map(PublicAddress.invite)))
         return Answer(registered.isNew ? 201 : 200, Client(registered.record, isOwn: true))

@@ -9,8 +9,7 @@ extension Endpoints {
     /// For a service without lists, it does nothing.
     func discover(_ operation: DiscoverUsers, _ call: Call) async throws -> Done {
         let registry = try await call.run(RegistryReadCall())
-        let hasRuns =
-            registry.stateVersion >= StateVersion.discoveryPasses && registry.service(operation.name)?.schema == .users
+        let hasRuns = registry.service(operation.name)?.schema == .users
         if hasRuns || operation.olderThanSeconds != nil {
             _ = try await call.run(
                 SteerCrawlCall(.discover, of: operation.name, olderThanSeconds: operation.olderThanSeconds))

@@ -34,7 +34,6 @@ extension Endpoints {
             let record: DatasetRecord = try await access(call).record(named: operation.name)
             return Answer(200, try await DatasetView(rows: numbers, of: record, with: access(call)))
         }
-        if operation.notContacted { try await access(call).requireContacts() }
         let dataset: DatasetPace = try await pace(of: operation.name, call)
         let record: DatasetRecord = dataset.record
         let folder: String = environment.scratchFolder
@@ -63,11 +62,8 @@ extension Endpoints {
             page.groupTitles = record.groupTitles
             page.outdatedSince = outdatedSince?.date
             if operation.glimpse { page.preparedRows = await answerCopies.rowsCopiedSoFar(of: record) }
-            if try await access(call).stateVersion() >= StateVersion.contacts {
-                let numbers: [Int] = page.rows.compactMap(\.number)
-                page.rows = try await DatasetView(rows: numbers, of: record, respecting: filter, with: access(call))
-                    .rows
-            }
+            let numbers: [Int] = page.rows.compactMap(\.number)
+            page.rows = try await DatasetView(rows: numbers, of: record, respecting: filter, with: access(call)).rows
             return Answer(200, page)
         }
         if format == .xlsx, dataset.progress.rows >= TableLimits.sheetRows,

@@ -121,7 +121,7 @@ extension Endpoints {
         }
         upload.keepsGroup = operation.keepSource
         upload.contactedColumn = operation.contactedColumn
-        if stateVersion >= StateVersion.contacts { upload.settings.group?.optedOut = operation.optedOut }
+        upload.settings.group?.optedOut = operation.optedOut
         let stored: (hasReplaced: Bool, notes: ReadingNotes)
         do {
             stored = try await upload.store(file.bytes, with: access(call))
@@ -175,7 +175,6 @@ extension Endpoints {
             // A preview gets a truncated file, so an error after the first rows is expected. A count needs the whole file.
             if preview.rows.isEmpty || removed != nil { throw HTTPProblem(error).closing() }
         }
-        if stateVersion < StateVersion.contacts { preview.contactedColumn = nil }
         let hints: [String] = (preview.reading?.hints ?? []) + contactHints
         if !hints.isEmpty { preview.reading?.hints = hints }
         if !campaign.senders.isEmpty { preview.senders = campaign.senders }
@@ -219,7 +218,6 @@ extension Endpoints {
         let format: TableFormat = operation.format ?? .csv
         var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         filter.notContacted = operation.notContacted
-        if filter.notContacted { try await access(call).requireContacts() }
         let (record, count) = try await readable(operation.name, call)
         try await access(call).require(filter, fits: record)
         if format == .xlsx, !filter.leavesRowsOut, count >= TableLimits.sheetRows {
@@ -246,7 +244,6 @@ extension Endpoints {
         var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         filter.text = operation.q?.lowercased()
         filter.notContacted = operation.notContacted
-        if filter.notContacted { try await access(call).requireContacts() }
         let record: DatasetRecord = try await access(call).record(named: operation.name)
         try await access(call).require(filter, fits: record)
         let table = AnswerTable(of: record)

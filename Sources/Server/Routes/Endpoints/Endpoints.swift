@@ -24,9 +24,6 @@ package struct Endpoints: Sendable {
         publicFigures = PublicFiguresCache(environment)
     }
 
-    /// The ``StateVersion`` in force; 0 before the node has a registry. This node's copy of it may lag slightly.
-    var stateVersion: UInt32 { environment.registry()?.stateVersion ?? 0 }
-
     /// The table that feeds both the router and the OpenAPI document.
     package func table() -> RouteTable {
         let first: [[Route]] = [

@@ -82,8 +82,6 @@ extension Endpoints {
     }
 
     private func exportAccounts(_ operation: Export, _ call: Call, as format: TableFormat) async throws -> Answer {
-        // This refuses the call during an upgrade, while some shards cannot tell the states of their lists.
-        _ = try await call.run(ListingCall(.askedLists(operation.service, asOf: nil), PageRequest(limit: 1)))
         let graph = try await graph(for: operation, call)
         return .stream(format.contentType) { try await graph.writeAccounts(asCSV: format == .csv, to: $0) }
     }

@@ -75,7 +75,7 @@ extension Endpoints {
     private func readStatistics(_ call: Call) async throws -> ClusterStatistics {
         var statistics = try await call.run(QueryCall.statistics())
         let inForce = statistics.totals.restrictions.count { $0.service == nil }
-        guard stateVersion >= StateVersion.reach, inForce < Restriction.mostReported,
+        guard inForce < Restriction.mostReported,
             let throttled = statistics.totals.clients.firstIndex(where: { $0.state == .throttled }),
             let active = statistics.totals.clients.firstIndex(where: { $0.state == .active })
         else { return statistics }

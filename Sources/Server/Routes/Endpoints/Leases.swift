@@ -173,9 +173,9 @@ extension JSONWriter {
             if let direction = service.direction { field("direction", direction.rawValue) }
             if service.settings.ownChecker { field("ownChecker", true) }
         }
-        if let registry, registry.stateVersion >= StateVersion.datasets { field("takesFlags", true) }
-        if let registry, registry.stateVersion >= StateVersion.accounts { field("takesIDs", true) }
-        if let registry, registry.stateVersion >= StateVersion.jobs { field("takesCounts", true) }
+        field("takesFlags", true)
+        field("takesIDs", true)
+        field("takesCounts", true)
         var nextParts = (lease.lists?.nextParts ?? []).makeIterator()
         array("users") {
             for index in lease.users.indices {

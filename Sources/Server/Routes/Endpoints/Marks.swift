@@ -112,9 +112,8 @@ extension Endpoints {
 
     private static let accountsAtOnce: Int = 64
 
-    /// The id for a new job; `nil` during an upgrade, while the shards do not track progress.
-    private func jobID(_ chosen: String?) throws(MalformedCall) -> JobID? {
-        guard stateVersion >= StateVersion.longHistories else { return nil }
+    /// The id for a new job.
+    private func jobID(_ chosen: String?) throws(MalformedCall) -> JobID {
         guard let chosen else { return JobID(proxy: .random(in: 1 ... .max)) }
         guard let id = JobID(chosen) else {
             throw MalformedCall(.invalidFields("job must be up to 16 hex digits.", field: "job"))
@@ -169,9 +168,7 @@ extension Endpoints {
             let isRevoked = registry.service(name)?.state == .revoked
             guard users?.contains(where: { $0.platform == platform }) ?? !isRevoked else { continue }
             let detail =
-                registry.service(name) == nil && registry.stateVersion < StateVersion.datasets
-                ? "The service \(name) is available only when every node has the new program; finish the upgrade."
-                : "The service \(name) is missing, revoked or of another kind; name a service instead of a question."
+                "The service \(name) is missing, revoked or of another kind; name a service instead of a question."
             throw MalformedCall(HTTPProblem(slug: .conflict, detail: detail))
         }
     }

@@ -14,8 +14,7 @@ extension Endpoints {
     var privateLeases: [Route] {
         [
             Route(RequestPrivateLease.self) { operation, call in
-                let (lease, isVouched) = try await work(of: call).take(
-                    allGroups: operation.allGroups && stateVersion >= StateVersion.contacts)
+                let (lease, isVouched) = try await work(of: call).take(allGroups: operation.allGroups)
                 var grant = PrivateGrant()
                 grant.lease = lease.map(PrivateLease.init)
                 if lease == nil {
@@ -37,7 +36,7 @@ extension Endpoints {
         let work: PrivateWork = try await work(of: call)
         let results: PrivateResults = operation.results
         var report = try PrivateReport(results)
-        if stateVersion >= StateVersion.contacts { report.optedOut = results.optedOut }
+        report.optedOut = results.optedOut
         guard let lease = PrivateLeaseID(operation.lease) else { throw HTTPProblem.leaseGone }
         do {
             if let members = results.members {

@@ -19,9 +19,7 @@ extension Endpoints {
         guard let given = call.json?["results"], given.count <= HTTPLimits.rowsPerReport else {
             throw MalformedCall(.tooLarge("One report may carry at most \(HTTPLimits.rowsPerReport) rows."))
         }
-        let takesProfiles: Bool = stateVersion >= StateVersion.profiles
-        var report = ReportRows(
-            capacity: given.count, takesIDs: stateVersion >= StateVersion.accounts, takesProfiles: takesProfiles)
+        var report = ReportRows(capacity: given.count)
         for row in given.elements { report.judge(row) }
         let receipt = try await submit(&report, operation, call)
         return .with {
@@ -71,11 +69,7 @@ private struct ReportRows {
 
     private static let outcomes = Values.Service.Schema.users.verdicts
 
-    private let takesIDs: Bool
-    private let takesProfiles: Bool
-
-    init(capacity: Int, takesIDs: Bool, takesProfiles: Bool) {
-        (self.takesIDs, self.takesProfiles) = (takesIDs, takesProfiles)
+    init(capacity: Int) {
         rows.reserveCapacity(capacity)
         positions.reserveCapacity(capacity)
     }
@@ -99,15 +93,15 @@ private struct ReportRows {
         else {
             return reject(row.screenName.string, .invalidVerdict)
         }
-        if let index = row.list?.firstRefusedEntry(on: name.platform, takingIDs: takesIDs) {
+        if let index = row.list?.firstRefusedEntry(on: name.platform) {
             return reject(row.screenName.string, .invalidScreenName, field: "related[\(index)].screenName")
         }
-        if !takesProfiles || row.list?.isComplete == false, row.details.profile != nil { row.details.profile = nil }
+        if row.list?.isComplete == false, row.details.profile != nil { row.details.profile = nil }
         rows.append(
             ReportedResult(
                 screenName: name, accountID: row.accountID, verdict: verdict, followsChecker: row.followsChecker,
                 checkedAt: row.checkedAt, details: row.details, list: row.list?.part(on: name.platform)))
-        if takesIDs, let found = row.currentName, !found.isID, found.platform == name.platform {
+        if let found = row.currentName, !found.isID, found.platform == name.platform {
             rows[rows.count - 1].foundName = found == name ? .own : .other(found)
         }
         positions.append(count)
@@ -263,9 +257,8 @@ private struct ListFields {
 
     /// One invalid entry does not make the others invalid. But a list that begins with only invalid entries comes from
     /// a faulty checker, and must not be accepted as an empty list.
-    func firstRefusedEntry(on platform: Platform, takingIDs: Bool) -> Int? {
-        guard takingIDs else { return related.firstIndex { $0.name?.platform != platform || $0.name?.isID == true } }
-        return number == 0 && !related.isEmpty && related.allSatisfy { Self.user($0, on: platform) == nil } ? 0 : nil
+    func firstRefusedEntry(on platform: Platform) -> Int? {
+        number == 0 && !related.isEmpty && related.allSatisfy { Self.user($0, on: platform) == nil } ? 0 : nil
     }
 
     /// Returns `false` for an unknown field, and sets `fault` for a malformed one.

@@ -66,9 +66,8 @@ extension Endpoints {
 
     private func sessions(for call: Call) async throws -> Sessions {
         try await call.run(AuthenticationCall(as: .operator))
-        guard call.authorization != nil, stateVersion >= StateVersion.accounts, let sessions = Sessions(environment)
-        else {
-            throw Refusal.conflict("signing in needs an operator's token, and all nodes upgraded")
+        guard call.authorization != nil, let sessions = Sessions(environment) else {
+            throw Refusal.conflict("signing in needs an operator's token")
         }
         return sessions
     }

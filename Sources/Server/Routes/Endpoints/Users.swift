@@ -39,12 +39,7 @@ extension Endpoints {
             Route(ShowOwner.self, handler: owner),
             Route(custom: DeleteUser.self, handler: delete),
             Route(UnblockUser.self) { operation, call in
-                let command: Command = .graph(.block(operation.screenName, false))
-                if stateVersion >= StateVersion.accounts {
-                    try await call.run(BroadcastCall(command))
-                } else {
-                    try await call.run(CommandCall(command, to: .user(operation.screenName)))
-                }
+                try await call.run(BroadcastCall(.graph(.block(operation.screenName, false))))
                 return Done()
             },
         ]
@@ -91,7 +86,6 @@ extension Endpoints {
 
     /// Whether any stored list has an account that is not a user.
     private func isListed(_ found: AccountLocation, _ call: Call) async throws -> Bool {
-        guard stateVersion >= StateVersion.relationsAndTrust else { return false }
         do {
             _ = try await call.run(
                 RelationsCall(of: .account(found, .out), filter: RelationFilter(), page: PageRequest(limit: 1)))
@@ -107,9 +101,7 @@ extension Endpoints {
         let account: AccountID? = try await account(seen?.account, named: operation.screenName, call)
         var isKnown: Bool = seen != nil || account != nil
         if !isKnown { isKnown = try await isListed(found, call) }
-        if !isKnown, stateVersion >= StateVersion.personalData {
-            isKnown = try await person(named: operation.screenName, call).hasKnownAnswers
-        }
+        if !isKnown { isKnown = try await person(named: operation.screenName, call).hasKnownAnswers }
         let isMarked: Bool = try await access(call).isMarked(account, under: found.keys)
         return .with {
             $0.isKnown = isKnown
@@ -134,9 +126,7 @@ extension Endpoints {
         let account: AccountID? = try await account(found.account, named: name, call)
         let blocks: Bool = operation.block ? true : try await access(call).isMarked(account, under: found.keys)
         // The account may be deleted already. Every shard knows its names and its id then.
-        if blocks, stateVersion >= StateVersion.accounts {
-            try await call.run(BroadcastCall(.graph(.block(name, true))))
-        }
+        if blocks { try await call.run(BroadcastCall(.graph(.block(name, true)))) }
         for key in found.keys { try await call.run(UserDeletionCall(name: key, blocks: blocks, account: account)) }
         return blocks ? Answer.noContent.with(DeleteUser.blockedField, "true") : .noContent
     }

@@ -201,15 +201,13 @@ struct CallTests {
         }
     }
 
-    @Test(
-        "a display name is passed on only at a state version that can store it",
-        arguments: [(StateVersion.accounts - 1, nil), (StateVersion.newest, "Ann Lee")] as [(UInt32, String?)])
-    func displayName(stateVersion: UInt32, expected: String?) async throws {
-        try await TestServer.run(stateVersion: stateVersion) { server in
+    @Test("a display name is passed on")
+    func displayName() async throws {
+        try await TestServer.run { server in
             let body = #"{"screenName":"a","secret":"\#(StandInCoordinator.clientSecret)","displayName":"Ann Lee"}"#
             _ = try await server.send("PUT", "/v1/clients/9", body: Array(body.utf8))
             let call = try #require(server.coordinator.requests.last as? RegistrationCall)
-            #expect(call.registration.displayName == expected)
+            #expect(call.registration.displayName == "Ann Lee")
         }
     }
 

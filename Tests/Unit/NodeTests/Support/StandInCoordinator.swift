@@ -34,8 +34,8 @@ final class StandInCoordinator: CallPerforming {
     /// Each long poll as it begins.
     let longPolls = AsyncStream<Void>.makeStream()
 
-    init(stateVersion: UInt32 = StateVersion.newest) {
-        registry = Registry(services: Self.services, stateVersion: stateVersion)
+    init() {
+        registry = Registry(services: Self.services, stateVersion: StateVersion.newest)
     }
 
     /// The received requests, in order.

@@ -25,10 +25,10 @@ struct TestServer {
         protectsPages: Bool = false, pauseDetector: PauseDetector = .never, forwardedCalls: ForwardedCalls? = nil,
         forward: @escaping @Sendable (ForwardedCall, RouteTimeout) async -> ForwardedAnswer = { _, _ in .notExecuted },
         forwardingRetryTime: Duration = .milliseconds(1200), answers: [String: Answer] = [:],
-        log: any LogHandler = SwiftLogNoOpLogHandler(), stateVersion: UInt32 = StateVersion.newest,
+        log: any LogHandler = SwiftLogNoOpLogHandler(),
         _ body: @escaping @Sendable (TestServer) async throws -> Value
     ) async throws -> Value {
-        let coordinator = StandInCoordinator(stateVersion: stateVersion)
+        let coordinator = StandInCoordinator()
         let settings = Mutable(ClusterSettings())
         // Rate limits have their own tests.
         settings.set { $0.requestsPerSecondPerClient = 1_000_000 }
