@@ -365,19 +365,13 @@ struct LeasingContext: Sendable {
         node.agenda.entropy.permutation(of: shardsWithWork(for: service, lane: lane, without: exhausted))
     }
 
-    /// Asks the order's shard what it would do. During an upgrade it may not understand that, and is believed to have work.
+    /// Asks the order's shard what it would do.
     mutating func preview(_ order: GrantOrder, _ next: Continuation) {
-        let ticket: Ticket = node.agenda.ticket(next)
-        guard node.registry.stateVersion >= StateVersion.grantPreviews else {
-            return node.agenda.complete(ticket, with: .answer(.mayGrant(GrantPreview(.usual))))
-        }
-        node.ask(.mayGrant(order), of: order.lease.shard, ticket: ticket)
+        node.ask(.mayGrant(order), of: order.lease.shard, ticket: node.agenda.ticket(next))
     }
 
-    /// During an upgrade, the node cannot tell the vouched clients from the crowd, so it sends nobody away.
     mutating func retrySeconds(of client: ClientID, in crowd: RetrySchedule.Crowd) -> Int {
-        guard node.registry.stateVersion >= StateVersion.grantPreviews else { return 1 }
-        return node.requests.retries.book(client, in: crowd, at: node.now.monotonic, random: node.agenda.entropy.word())
+        node.requests.retries.book(client, in: crowd, at: node.now.monotonic, random: node.agenda.entropy.word())
     }
 
     // Overload: see `ClientLoad`. `takeTurn` returns whether the operation may go on at once, and otherwise replies.

@@ -97,7 +97,8 @@ struct ManyNodesTests {
             _ = try nodes.answer(to: unmarked.by(ThreeNodes.caller), at: node).get()
 
             let began = nodes.cluster.time
-            let marked = try nodes.answer(to: JobCall(Self.marking).by(ThreeNodes.caller), at: node).get()
+            let job = JobCall(Self.marking, id: JobID(proxy: UInt64(number + 1)))
+            let marked = try nodes.answer(to: job.by(ThreeNodes.caller), at: node).get()
             #expect(marked == 10)
             // The regular announcements are 900 ms apart.
             #expect(nodes.cluster.time - began < .milliseconds(200))

@@ -106,25 +106,6 @@ struct RaisingTests {
         #expect(registry.service(followings).map(Question.followings.isAnswered) == true)
     }
 
-    @Test("a direction is refused until every program can store it, and then reaches the shards")
-    func direction() throws {
-        var design = ClusterDesign()
-        design.stateVersion = 4
-        let script = Script()
-        let node = try LoneNode(seed: 1, shards: 1, store: script, design: design)
-        try node.runUntilReady()
-        let fans = try #require(ServiceName("fans"))
-        let change = ServiceChange(schema: .users, settings: [], direction: .followers)
-        let request = RegistryCall(.putService(fans, change)).by(.node)
-        #expect(try node.answer(to: request)?.refusal != nil)
-        node.upgrade()
-        try node.run(for: .seconds(10))
-        #expect(try node.answer(to: request)?.refusal == nil)
-        let all = script.commands.compactMap { if case .configure(let domain) = $0.command { domain } else { nil } }
-        let stored = try DomainConfiguration(encoded: try #require(all.last).encoded())
-        #expect(stored.services.first { $0.name == fans }?.direction == .followers)
-    }
-
     @Test("a node whose program is too old is not admitted")
     func tooOld() throws {
         var registry = try registry(programs: [2, 2], inForce: 2)
@@ -158,27 +139,5 @@ struct RaisingTests {
         try apply(.promoteGossipKey(4), to: &registry)
         #expect(numbers == [3, 4])
         #expect(registry.secrets.sealingKey?.number == 4)
-    }
-
-    @Test("a result with a named field reaches no shard until every program can read it")
-    func resultFields() throws {
-        var design = ClusterDesign()
-        design.stateVersion = 3
-        let script = Script()
-        script.onCommand = { command, _ in if case .report = command { .reported(ReportReceipt()) } else { nil } }
-        let node = try LoneNode(seed: 1, shards: 1, store: script, design: design)
-        try node.runUntilReady()
-        var row = ReportedResult(screenName: try #require(ScreenName("ann")), verdict: .dm, details: .init(note: "hi"))
-        func isAccepted() throws -> Bool {
-            let caller = Caller.client(ClientID(rawValue: 1), .simulated(2))
-            let lease = LeaseID(shard: ShardID(index: 0), secret: 1)
-            return try node.answer(to: ReportCall(lease: lease, rows: [row]).by(caller))?.receipt != nil
-        }
-        #expect(try isAccepted())
-        row.details["language"] = .text("en")
-        #expect(try !isAccepted() && script.exchange.count == 1)
-        node.upgrade()
-        try node.run(for: .seconds(10))
-        #expect(try isAccepted())
     }
 }

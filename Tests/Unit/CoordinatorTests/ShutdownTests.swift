@@ -22,7 +22,8 @@ struct ShutdownTests {
     @Test("a job is confirmed only after every shard has started it", arguments: 0..<10)
     func job(steps: Int) throws {
         let test = try TestNode()
-        _ = try answer(to: JobCall(Marking(service: .dmcheck, lane: .normal)).by(.node), in: test, after: steps)
+        let job = JobCall(Marking(service: .dmcheck, lane: .normal), id: JobID(proxy: 1))
+        _ = try answer(to: job.by(.node), in: test, after: steps)
         #expect(test.script.exchange.map(\.shard).sorted() == test.shards)
     }
 

@@ -57,14 +57,6 @@ struct ResultDetailsTests {
         #expect(MemoryLayout<ReportedResult>.stride <= 64)
     }
 
-    @Test("a row with a field is not proposed while a node cannot read it")
-    func version() {
-        var row = ReportedResult(screenName: name("a"), verdict: .dm, details: ResultDetails(note: "hello"))
-        #expect([row].needs.version == 1)
-        row.details["posts"] = .number(1)
-        #expect([row].needs.version == StateVersion.resultFields)
-    }
-
     @Test("every kind of value is read back, except a number that JSON cannot show")
     func values() throws {
         for value in DetailCase.allSamples { #expect(try EventRecord.Value(encoded: value.encoded()) == value) }

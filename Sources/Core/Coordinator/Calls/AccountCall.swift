@@ -49,13 +49,9 @@ package struct AccountCall: OperatorCall {
         self.search = search
     }
 
-    var needs: Needs { .users([name]) }
     var delivery: DeliveryOutcome { .notApplied }
 
     func begin(in node: inout NodeContext) {
-        guard node.registry.stateVersion >= StateVersion.accounts else {
-            return finish(AccountLocation(name), in: &node)
-        }
         node.ask(.account(.named(name)), of: node.shard(of: name), then(.named))
     }
 

@@ -33,9 +33,7 @@ package struct RegistrationCall: CoordinatorCall, Operation {
         (self.client, self.registration, inviteText) = (client, registration, invite)
     }
 
-    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Answer> {
-        Plan(self, as: nil, needs: Command.register(client, registration).needs)
-    }
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Answer> { Plan(self, as: nil) }
 
     var delivery: DeliveryOutcome { .unknown }
 
@@ -59,7 +57,7 @@ package struct RegistrationCall: CoordinatorCall, Operation {
             guard case .outcome(.registered(let record, let created)) = reply else { throw reply.failure }
             registered = Upserted(record, isNew: created)
             // This node may not have heard of the invite yet.
-            if created, invite != nil, registration.invite == nil, node.registry.stateVersion >= StateVersion.roots {
+            if created, invite != nil, registration.invite == nil {
                 return node.refreshRegistry(then(.looked))
             }
             try resume(at: .looked, with: reply, in: &node)
@@ -212,7 +210,6 @@ package struct WorkCountCall: OperatorCall {
 
     package init(work: ClientWork) { self.work = work }
 
-    var needs: Needs { Needs(version: StateVersion.relationsAndTrust) }
     var delivery: DeliveryOutcome { .notApplied }
     var endsIfAbandoned: Bool { true }
     var extraTime: Duration { Limits.workCountPatience }

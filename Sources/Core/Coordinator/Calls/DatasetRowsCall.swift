@@ -28,15 +28,6 @@ package struct DatasetRowsCall: OperatorCall {
         self.rows = rows
     }
 
-    var needs: Needs {
-        if group != nil || rows.contains(where: { $0.contact != nil }) { return Needs(version: StateVersion.contacts) }
-        if reading != nil || rows.contains(where: { $0.writtenName != nil }) {
-            return Needs(version: StateVersion.reach)
-        }
-        if rows.contains(where: { $0.knownUser != nil }) { return Needs(version: StateVersion.jobs) }
-        return Needs(
-            version: rows.contains { $0.user?.screenName.isID == true } ? StateVersion.accounts : StateVersion.datasets)
-    }
     var delivery: DeliveryOutcome { .unknown }
     var endsIfAbandoned: Bool { true }
 

@@ -5,7 +5,7 @@ import Values
 /// Starts a durable job over all users in every shard. It answers with the number of affected users when the jobs end
 /// or ``Limits/jobWait`` has passed. The jobs continue after the answer.
 ///
-/// That number is an estimate from the counts. A job with an id has exact ones: see ``JobProgress``.
+/// That number is an estimate from the counts. ``JobProgress`` has the exact ones.
 package struct JobCall: CoordinatorCall, Operation {
     package typealias Answer = Int
     enum Phase: Sendable { case countingBefore, starting, waiting, countingAfter }
@@ -16,13 +16,13 @@ package struct JobCall: CoordinatorCall, Operation {
     /// That age as a time, from the arrival of the call.
     private var olderThan: Timestamp?
     let marking: Marking
-    let id: JobID?
+    let id: JobID
     var outstanding = 0
     var phase = Phase.countingBefore
     var before = ShardCounts()
     var after = ShardCounts()
 
-    package init(_ marking: Marking, olderThanSeconds: Int? = nil, id: JobID? = nil) {
+    package init(_ marking: Marking, olderThanSeconds: Int? = nil, id: JobID) {
         (self.marking, self.olderThanSeconds, self.id) = (marking, olderThanSeconds, id)
     }
 
@@ -34,10 +34,7 @@ package struct JobCall: CoordinatorCall, Operation {
 
     var delivery: DeliveryOutcome { phase == .countingBefore ? .notApplied : .unknown }
 
-    var command: Command {
-        if let id { return .reportedJob(id, marking, olderThan: olderThan) }
-        return olderThan.map { .recheckOlder(than: $0, marking) } ?? .markUnmarked(marking)
-    }
+    var command: Command { .reportedJob(id, marking, olderThan: olderThan) }
 
     mutating func begin(in node: inout NodeContext) { askAll(in: &node, then(.countedBefore)) }
 

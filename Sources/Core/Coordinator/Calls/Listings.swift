@@ -177,7 +177,7 @@ package struct RelationsCall: OperatorCall {
         isKnown = page.cursor != nil || account != nil
     }
 
-    var needs: Needs { Needs(version: StateVersion.relationsAndTrust, service: filter.service) }
+    var needs: Needs { Needs(service: filter.service) }
     var delivery: DeliveryOutcome { .notApplied }
 
     mutating func begin(in node: inout NodeContext) throws(Refusal) {

@@ -19,7 +19,6 @@ package struct NamedUsersCall: OperatorCall {
         found = names.map { _ in NamedUsers() }
     }
 
-    var needs: Needs { Needs(version: StateVersion.jobs) }
     var delivery: DeliveryOutcome { .notApplied }
 
     mutating func begin(in node: inout NodeContext) {

@@ -138,17 +138,12 @@ extension RegistryCommand {
         case .putService(_, let change): Needs(version: change.stateVersion)
         case .putSettings(let settings): Needs(version: SettingsChange(settings).stateVersion)
         case .patchSettings(let change): Needs(version: change.stateVersion)
-        case .revokeInvite, .spendTicket: Needs(version: StateVersion.console)
-        case .joinBySecret: Needs(version: StateVersion.clusterSecret)
         case .noteBackup: .belowFloor(since: StateVersion.clusterSecret)
         // The founding node can be removed only if there is another operator than its own.
         case .changeOperator: .belowFloor()
-        case .steerCrawl(_, _, nil): Needs(version: StateVersion.discoveryPasses)
-        case .steerCrawl: Needs(version: StateVersion.taskReasons)
-        case .noteEra: Needs(version: StateVersion.eras)
         case .found, .setServiceState, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState,
             .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey,
-            .raiseStateVersion, .noteOperatorUse:
+            .raiseStateVersion, .noteOperatorUse, .revokeInvite, .spendTicket, .joinBySecret, .steerCrawl, .noteEra:
             Needs()
         }
     }

@@ -16,14 +16,11 @@ package struct ReportCall: CoordinatorCall {
     }
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<ReportReceipt> {
-        var plan: Plan<ReportReceipt> = .holder(of: lease, caller, in: cluster) {
+        .holder(of: lease, caller, in: cluster) {
             Reporting(
                 client: $0, secret: $1, lease: lease, source: source, cost: cost,
                 batches: ReportBatches(rows, release: release))
         }
-        // This reads every row, and matters only during an upgrade.
-        if cluster.registry.stateVersion < StateVersion.newest { plan.needs = rows.needs }
-        return plan
     }
 
     private var cost: Int {

@@ -22,9 +22,7 @@ package struct TokenCall<Secret: Sendable>: OperatorCall {
 
     /// An invite to register. Its secret is 22 characters of base64url.
     package static func invite(uses: Int, expiresInSeconds: Int, vouches: Bool = false) -> Self where Secret == String {
-        let needs: Needs = Needs(version: vouches ? StateVersion.roots : 1)
-        return Self(needs: needs, uses: uses, mostUses: CommonLimits.usesPerInvite, expiresInSeconds: expiresInSeconds)
-        { node, expiresAt in
+        Self(uses: uses, mostUses: CommonLimits.usesPerInvite, expiresInSeconds: expiresInSeconds) { node, expiresAt in
             let text: String = base64URL(of: UInt128(node.random.word()) << 64 | UInt128(node.random.word()))
             return (
                 text,

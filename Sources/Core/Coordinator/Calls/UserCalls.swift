@@ -20,7 +20,6 @@ package struct UserCall: OperatorCall {
         (self.name, self.asOf, self.allowsPartial) = (name, asOf, allowsPartial)
     }
 
-    var needs: Needs { Query.user(name, asOf: asOf).needs }
     var delivery: DeliveryOutcome { .notApplied }
 
     func begin(in node: inout NodeContext) {
@@ -56,7 +55,7 @@ package struct UserCall: OperatorCall {
         _ scope: RelationQuery.Scope, of shard: ShardID, after cursor: [UInt8]? = nil, in node: inout NodeContext
     ) {
         let page = Page(after: cursor, limit: Limits.relationsInUser)
-        let account: AccountID? = node.registry.stateVersion >= StateVersion.accounts ? record?.user.accountID : nil
+        let account: AccountID? = record?.user.accountID
         let query = RelationQuery(scope, RelationFilter(asOf: asOf), page, wantsNewest: true, account: account)
         outstanding += 1
         node.ask(.relations(query), of: shard, then(.searched(scope, shard)))
@@ -91,7 +90,6 @@ package struct UserDeletionCall: OperatorCall {
 
     private var deletion: Command { account.map { .deleteAccount(name, $0) } ?? .deleteUser(name) }
 
-    var needs: Needs { (blocks && account == nil ? .graph(.block(name, true)) : deletion).needs }
     var delivery: DeliveryOutcome { .unknown }
     /// A later step could undo the caller's next request.
     var endsIfAbandoned: Bool { true }

@@ -52,9 +52,7 @@ package struct ServiceChange: Hashable, Sendable, NumberedRecord {
 extension ServiceChange {
     var stateVersion: UInt32 {
         let ofSettings = settings.map(\.name.stateVersion).max() ?? 1
-        return max(
-            ofSettings, schema?.stateVersion ?? 1, discoverFor == nil ? 1 : StateVersion.relationsAndTrust,
-            platform?.definition.stateVersion ?? 1, direction == nil ? 1 : StateVersion.datasets)
+        return max(ofSettings, schema?.stateVersion ?? 1, platform?.definition.stateVersion ?? 1)
     }
 
     /// Refuses a change with a setting that is out of range or contradicts another.

@@ -19,8 +19,8 @@ package enum PastQuery: Hashable, Sendable, Coded {
     /// Pointers are delivered lazily, so a query for users first waits for those in flight.
     var needs: Needs {
         switch self {
-        case .users: Needs(version: StateVersion.jobs, pendingEvents: true)
-        case .states, .checks, .periods, .movedRows: Needs(version: StateVersion.jobs)
+        case .users: Needs(pendingEvents: true)
+        case .states, .checks, .periods, .movedRows: Needs()
         }
     }
 

@@ -129,35 +129,20 @@ package indirect enum Command: Hashable, Sendable {
 extension Command {
     package var needs: Needs {
         switch self {
-        case .register(_, let registration) where registration.capability?.byID == true:
-            Needs(version: StateVersion.accounts)
-        case .register(_, let registration): .users([registration.screenName].compactMap { ScreenName($0) })
-        case .report(_, _, _, let rows, _): rows.needs
-        case .addUsers(let users, let mark, _):
-            .users(users.lazy.map(\.screenName), service: mark?.service)
-        case .mark(let names, let marking), .recheck(let names, let marking):
-            .users(names, service: marking.service)
-        case .markUnmarked(let marking), .recheckOlder(_, let marking): Needs(service: marking.service)
-        case .reportedJob(_, let marking, _): Needs(version: StateVersion.longHistories, service: marking.service)
-        case .deleteUser(let name): .users([name])
+        case .addUsers(_, let mark, _): Needs(service: mark?.service)
+        case .mark(_, let marking), .recheck(_, let marking), .markUnmarked(let marking), .recheckOlder(_, let marking),
+            .reportedJob(_, let marking, _):
+            Needs(service: marking.service)
         // The home shard must know of the client's latest results to tell a new order from a repeated one.
-        case .revert, .undoRevert: Needs(version: StateVersion.relationsAndTrust, pendingEvents: true)
-        case .addKnown(let answers, let service) where answers.contains(where: \.user.screenName.isID):
-            Needs(version: StateVersion.accounts, service: service)
-        case .graph(.block(let name, _)) where name.isID: .users([name])
-        case .addKnown(_, let service), .graph(.discover(let service)):
-            Needs(version: StateVersion.relationsAndTrust, service: service)
-        case .graph(.block), .graph(.remove), .graph(.adopt): Needs(version: StateVersion.relationsAndTrust)
-        case .graph(.forgetSeed(_, let service)): Needs(version: StateVersion.taskReasons, service: service)
+        case .revert, .undoRevert: Needs(pendingEvents: true)
+        case .addKnown(_, let service), .graph(.discover(let service)), .graph(.forgetSeed(_, let service)):
+            Needs(service: service)
         case .dataset(let command): Needs(version: command.stateVersion)
-        case .skipEvents: Needs(version: StateVersion.recoveryEvents)
-        case .inboxes, .outboxesDelivered: Needs(version: StateVersion.sharedDeliveries)
-        case .discovery: Needs(version: StateVersion.discoveryPasses)
-        case .vouch: Needs(version: StateVersion.roots)
-        case .deleteAccount, .adoptDeletion: Needs(version: StateVersion.accounts)
-        case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted,
-            .fault, .touch, .beginUnregister, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .keepSources,
-            .grant, .fence, .cancel, .renew, .giveBack, .lapse, .release:
+        case .register, .report, .deleteUser, .graph(.block), .graph(.remove), .graph(.adopt), .skipEvents, .inboxes,
+            .outboxesDelivered, .discovery, .vouch, .deleteAccount, .adoptDeletion, .configure, .digest, .jobStep,
+            .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted, .fault, .touch, .beginUnregister,
+            .slotCancelled, .finishUnregister, .quarantine, .reinstate, .keepSources, .grant, .fence, .cancel, .renew,
+            .giveBack, .lapse, .release:
             Needs()
         }
     }

@@ -1,7 +1,7 @@
 import Coding
 import Values
 
-/// A question about ticks, notes and marks. Each needs ``StateVersion/contacts``.
+/// A question about ticks, notes and marks.
 package enum ContactQuery: Hashable, Sendable, Coded {
     /// How much of a ``Contact`` is read, and when.
     package struct Options: Hashable, Sendable, PackedRecord {
@@ -50,9 +50,7 @@ package enum ContactQuery: Hashable, Sendable, Coded {
     case standings(of: [Candidate], in: [DatasetID])
 
     var needs: Needs {
-        var needs = Needs(version: StateVersion.contacts)
-        if case .contacts(_, _, let options) = self { needs.pendingEvents = options.waitsForFiles }
-        return needs
+        if case .contacts(_, _, let options) = self { Needs(pendingEvents: options.waitsForFiles) } else { Needs() }
     }
 
     private enum Tag: UInt8, CaseTag { case contacts = 1, marks = 2, changes = 3, tallies = 4, standings = 5 }

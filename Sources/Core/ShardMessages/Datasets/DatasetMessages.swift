@@ -187,15 +187,11 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
 
     var needs: Needs {
         switch self {
-        case .follows(let filter, _): Needs(version: StateVersion.datasets, service: filter.service)
-        case .asked(let service, _, _): Needs(version: StateVersion.datasets, service: service)
-        case .askedLists(let service, _, _): Needs(version: StateVersion.discoveryPasses, service: service)
+        case .follows(let filter, _): Needs(service: filter.service)
+        case .asked(let service, _, _), .askedLists(let service, _, _): Needs(service: service)
         // A backup lists the datasets.
         case .all: .belowFloor(since: StateVersion.datasets)
-        case .named, .progress, .rows: Needs(version: StateVersion.datasets)
-        case .figures: Needs(version: StateVersion.jobs)
-        case .reach(let query): Needs(version: query.stateVersion)
-        case .chosenRows: Needs(version: StateVersion.contacts)
+        case .named, .progress, .rows, .figures, .reach, .chosenRows: Needs()
         case .contacts(let query): query.needs
         }
     }

@@ -312,23 +312,14 @@ extension Query {
         switch self {
         case .client, .activity: Needs(pendingEvents: true)
         case .users(let filter, _): Needs(service: filter.service)
-        case .counts(let service), .export(let service, _): Needs(service: service)
-        case .user(let name, _), .events(let name, _): .users([name])
+        case .counts(let service), .export(let service, _), .account(.seed(_, let service)),
+            .audit(.origin(_, let service, _)):
+            Needs(service: service)
         case .dataset(let query): query.needs
         case .past(let query): query.needs
-        case .personalData: Needs(version: StateVersion.personalData)
-        case .appliedIndex: Needs(version: StateVersion.reach)
-        case .batchNames, .standings, .usedUpBudgets: Needs(version: StateVersion.discoveryPasses)
-        case .mayGrant: Needs(version: StateVersion.grantPreviews)
-        case .job: Needs(version: StateVersion.longHistories)
-        case .account(.seed(_, let service)): Needs(version: StateVersion.taskReasons, service: service)
-        case .account: Needs(version: StateVersion.accounts)
-        case .audit(.origin(let name, let service, _)) where name.isID: .users([name], service: service)
-        case .audit(.origin(_, let service, _)): Needs(version: StateVersion.relationsAndTrust, service: service)
-        case .audit(.revert), .audit(.reverts), .audit(.count), .audit(.observations), .relations:
-            Needs(version: StateVersion.relationsAndTrust)
-        case .authenticate, .mayLease, .mayRegister, .mayUnregister, .clients, .slots, .openWork, .lease, .mayRenew,
-            .mayReport, .leaseAsGranted, .leases, .outbox, .statistics, .digest:
+        case .user, .events, .personalData, .appliedIndex, .batchNames, .standings, .usedUpBudgets, .mayGrant, .job,
+            .account, .audit, .relations, .authenticate, .mayLease, .mayRegister, .mayUnregister, .clients, .slots,
+            .openWork, .lease, .mayRenew, .mayReport, .leaseAsGranted, .leases, .outbox, .statistics, .digest:
             Needs()
         }
     }

@@ -227,10 +227,6 @@ package enum ReachQuery: Hashable, Sendable, Coded {
     /// Asks the catalog for the accounts' notes. A large answer may cover only the first accounts.
     case notes(DatasetName, [AccountID])
 
-    var stateVersion: UInt32 {
-        if case .offer(_, allGroups: true) = self { StateVersion.contacts } else { StateVersion.reach }
-    }
-
     private enum Tag: UInt8, CaseTag { case offer = 1, activity = 2, members = 3, notes = 4, offerWithAllGroups = 5 }
 
     package func write(to writer: inout ByteWriter) {

@@ -37,7 +37,7 @@ extension Endpoints {
         let parts = try parts(of: users, service: operation.service, ask: operation.ask)
         let markings: [Marking] = parts.map { Marking(service: $0.service, lane: operation.priority ?? .normal) }
         var sum = MarkTally()
-        if users == nil {
+        if let id {
             sum.marked = try await call.run(all: markings.map { JobCall($0, id: id) }).reduce(0, +)
         } else {
             for tally in try await call.run(all: zip(parts, markings).map { MarkCall($0.users ?? [], $1) }) {
@@ -70,7 +70,7 @@ extension Endpoints {
         let parts = try parts(of: users, service: operation.service, ask: operation.ask)
         let markings: [Marking] = parts.map { Marking(service: $0.service, lane: operation.priority ?? .normal) }
         var sum = RecheckTally()
-        if let seconds = operation.olderThanSeconds {
+        if let id, let seconds = operation.olderThanSeconds {
             let jobs: [JobCall] = markings.map { JobCall($0, olderThanSeconds: seconds, id: id) }
             sum.requeued = try await call.run(all: jobs).reduce(0, +)
         } else {

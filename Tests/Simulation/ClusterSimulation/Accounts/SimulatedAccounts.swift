@@ -19,6 +19,7 @@ final class SimulatedAccounts {
     private let organiser = ScriptedActor(pause: 200...900)
     private var volunteers: [ScriptedActor] = []
     private var rounds = 0
+    private var jobs: UInt64 = 0
     private var isEnding = false
 
     init(caller: Caller, cluster: SimulatedCluster, seed: UInt64) {
@@ -71,8 +72,13 @@ final class SimulatedAccounts {
         // The name may be a former one, or another account's by now.
         let name = platform.safeNames[rounds * 7 % platform.safeNames.count]
         actor.send(AddUsersCall([UserReference(screenName: name)], mark: Self.marking).by(caller))
-        if rounds.isMultiple(of: 3) { actor.send(JobCall(Self.marking, olderThanSeconds: 2).by(caller)) }
+        if rounds.isMultiple(of: 3) { actor.send(recheck(olderThanSeconds: 2).by(caller)) }
         if rounds.isMultiple(of: 5) { deleteNext() }
+    }
+
+    private func recheck(olderThanSeconds seconds: Int) -> JobCall {
+        jobs += 1
+        return JobCall(Self.marking, olderThanSeconds: seconds, id: JobID(proxy: jobs))
     }
 
     /// Deletes an account as a node does, by its name if the cluster knows it under that.
@@ -129,7 +135,7 @@ final class SimulatedAccounts {
         try audit.checkReverted()
         // The second round reads the lists of the accounts that only the first has led to.
         for _ in 0..<2 {
-            organiser.send(JobCall(Self.marking, olderThanSeconds: 0).by(caller))
+            organiser.send(recheck(olderThanSeconds: 0).by(caller))
             try waitForRest(within: limit)
         }
         for actor in volunteers { actor.plan = { _ in } }

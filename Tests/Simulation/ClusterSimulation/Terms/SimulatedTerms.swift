@@ -38,6 +38,7 @@ final class SimulatedTerms {
     private var held: [(lease: LeaseRecord, holder: ClientID)] = []
     private var isVouched: Bool = false
     private var revert: RevertID?
+    private var jobs: UInt64 = 0
     /// Whether the last step reaches the shards through events.
     private var awaitsEvents: Bool = false
     private var isEnding: Bool = false
@@ -226,7 +227,8 @@ final class SimulatedTerms {
             guard let user = try? cluster.user(name), TermsModel.verdict(of: user) == nil else { continue }
             model.orders.append(TermsModel.Order(name: name))
         }
-        actor.send(JobCall(Self.marking).by(caller))
+        jobs += 1
+        actor.send(JobCall(Self.marking, id: JobID(proxy: jobs)).by(caller))
     }
 
     private func recheck(_ name: ScreenName) {

@@ -386,7 +386,7 @@ struct LeaseExchange: Operation {
             notAfter: node.now.wall.adding(seconds: Int(Limits.requestTimeout.components.seconds)),
             isProven: isProven, network: order.source.network,
             isByID: homeAnswer?.isByID ?? false)
-        if node.registry.stateVersion >= StateVersion.shortLeases { grant.seconds = order.leaseSeconds }
+        grant.seconds = order.leaseSeconds
         grant.onlyConfirms = order.onlyConfirms
         return grant
     }
