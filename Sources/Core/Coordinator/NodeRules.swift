@@ -8,6 +8,7 @@ import Values
 package protocol NodeRules: RaftRules {
     func outcome(beforeCommitOf command: Command) -> Outcome?
     func isOnRing(_ member: Registry.Member, health: ClusterView.Health) -> Bool
+    var choosesVotersByZone: Bool { get }
     func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome
     var entriesKeptForFollowers: UInt64 { get }
     var holdsLogForCopy: Bool { get }
@@ -27,6 +28,9 @@ extension NodeRules {
     package func isOnRing(_ member: Registry.Member, health: ClusterView.Health) -> Bool {
         member.state == .active && !member.isLeaving
     }
+
+    /// A group's voters are spread over the zones (I22).
+    package var choosesVotersByZone: Bool { true }
 
     /// Only its committed commands change the registry.
     package func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome

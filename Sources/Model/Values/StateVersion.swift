@@ -17,8 +17,6 @@ package enum StateVersion {
     package static let relationsAndTrust: UInt32 = 3
     /// From this version on, a task waits while its user is leased as a known answer.
     package static let exclusiveKnownAnswers: UInt32 = 4
-    /// Added the named fields of ``ResultDetails``.
-    package static let resultFields: UInt32 = 4
     /// Added datasets, the flags of a result, the setting `direction` and the services for Bluesky's lists.
     package static let datasets: UInt32 = 5
     /// Added the streaks of equal results and the progress of jobs. Revoked services no longer count against the limit.
@@ -57,9 +55,6 @@ package enum StateVersion {
     package static let departuresByTies: UInt32 = 11
     /// Added the setting `ownChecker`.
     package static let ownCheckers: UInt32 = 12
-    /// From this version on, the voters of every group are chosen by zone. Until then, a leader with an older program
-    /// would move them back.
-    package static let votersByZone: UInt32 = 13
     /// Added log entries that carry the events or the acknowledgements of several shards, and one claim of budget for all
     /// names in such an entry.
     package static let sharedDeliveries: UInt32 = 13

@@ -29,12 +29,9 @@ private final class BusyCluster {
     private var applied: [Int: UInt64] = [:]
 
     /// Starts with compacted logs, so that a new replica needs a snapshot.
-    init(
-        seed: UInt64, nodes: Int = 1, shards: Int = 1, rules: SmallLog = SmallLog(),
-        stateVersion: UInt32 = StateVersion.newest
-    ) throws {
+    init(seed: UInt64, nodes: Int = 1, shards: Int = 1, rules: SmallLog = SmallLog()) throws {
         var design = ClusterDesign()
-        (design.shardCount, design.rules, design.stateVersion) = (shards, rules, stateVersion)
+        (design.shardCount, design.rules) = (shards, rules)
         design.operators = [("root", .simulated(0))]
         cluster = try SimulatedCluster(seed: seed, design: design, store: MachineShards())
         cluster.latencies.slowWrite = cluster.latencies.write
@@ -176,19 +173,16 @@ struct BusyCopyTests {
         #expect(busy.transfers == 1 && busy.stalled == [])
     }
 
-    @Test(
-        "a move without progress raises one alarm and is shown; an older program gets the report that it can read",
-        arguments: [StateVersion.datasets, StateVersion.resultFields])
-    func stalledMove(stateVersion: UInt32) throws {
-        let busy = try BusyCluster(seed: 7, nodes: 2, stateVersion: stateVersion)
+    @Test("a move without progress raises one alarm, and every node shows it")
+    func stalledMove() throws {
+        let busy = try BusyCluster(seed: 7, nodes: 2)
         let newcomer = try busy.beginTransfer()
         let leader = try #require(busy.cluster.nodes.first { $0.serves(ShardID.all(count: 1)[0]) })
         newcomer.hasRoomForSnapshot = false
         #expect(try busy.shard(at: leader).moveStalledSeconds == nil)
         try #require(try busy.cluster.run(within: .seconds(40)) { !busy.stalled.isEmpty })
         #expect(try busy.shard(at: leader).moveStalledSeconds ?? 0 >= 30)
-        let isShownElsewhere = try busy.shard(at: newcomer).moveStalledSeconds != nil
-        #expect(isShownElsewhere == (stateVersion >= StateVersion.datasets))
+        #expect(try busy.shard(at: newcomer).moveStalledSeconds != nil)
 
         try busy.cluster.run(for: .seconds(1))
         let before = busy.copies

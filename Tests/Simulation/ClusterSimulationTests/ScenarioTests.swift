@@ -94,16 +94,6 @@ struct ScenarioTests {
         }
     }
 
-    @Test("the drawn shapes find the registry in one zone, where release 0.7.0 puts it")
-    func I22_oldPlacementIsFound() throws {
-        let isFound = try (UInt64(1)...30).contains { seed in
-            var scenario = Scenario.drawnShape(seed: seed)
-            scenario.design.stateVersion = StateVersion.votersByZone - 1
-            return try scenario.run(seed: seed).violations.contains { $0.hasPrefix("I22: the voters of the registry") }
-        }
-        #expect(isFound)
-    }
-
     @Test("three nodes without failures")
     func quiet() throws {
         try Seeds.each(2, from: 4001) { seed in

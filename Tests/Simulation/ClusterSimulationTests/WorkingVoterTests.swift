@@ -86,8 +86,8 @@ struct WorkingVoterTests {
         try watchMoves { $0 > 0 }
     }
 
-    @Test("under leaders of 0.5.0, which say nothing about their voters, a node counts only after its copies")
-    func olderLeaders() throws {
+    @Test("if the leaders say nothing about their voters, as in a handover, a node counts only after its copies")
+    func silentLeaders() throws {
         let faulty = try FaultyCluster(.slowCopies, seed: 5)
         faulty.cluster.transformMessage = { message in
             guard case .answer(let call, .report(var report)) = message else { return message }

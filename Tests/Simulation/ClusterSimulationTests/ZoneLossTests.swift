@@ -10,13 +10,10 @@ struct ZoneLossTests {
     private let caller = ThreeNodes.caller
 
     /// - Parameter zones: a letter for each node, in order of joining.
-    private func cluster(_ zones: String, replicas: Int = 3, shards: Int = 6, version: UInt32 = StateVersion.newest)
-        throws -> SimulatedCluster
-    {
+    private func cluster(_ zones: String, replicas: Int = 3, shards: Int = 6) throws -> SimulatedCluster {
         var design = ClusterDesign()
         design.machines = zones.map { (String($0), 1) }
         design.replicationFactor = replicas
-        design.stateVersion = version
         return try ThreeNodes(seed: 1, shards: shards, spare: zones.count - 3, design: design).cluster
     }
 
@@ -118,29 +115,5 @@ struct ZoneLossTests {
         for node in cluster.nodes(inZone: "a") { try node.boot() }
         let after = try settled(cluster)
         #expect(after.zonesOfVoters == before.zonesOfVoters)
-    }
-
-    @Test("an upgrade moves only the voters that crowd a zone, and only once all nodes are new", arguments: [3, 4])
-    func I22_upgrade(replicas: Int) throws {
-        func places(in view: ClusterView) -> [[String]] {
-            ([view.registryReplicas] + view.shards.map(\.replicas)).map { $0.map { "\($0.node) \($0.role)" } }
-        }
-        let cluster = try cluster("aaabbc", replicas: replicas, version: StateVersion.votersByZone - 1)
-        let before = try settled(cluster)
-        #expect(before.zonesOfVoters[0].sorted().joined() == "aaabb")
-
-        for node in cluster.nodes {
-            let meanwhile = try settled(cluster)
-            #expect(places(in: meanwhile) == places(in: before))
-            node.crash()
-            node.identity.stateVersion = StateVersion.votersByZone
-            try node.boot()
-            try cluster.run(for: .seconds(5))
-        }
-
-        let after = try settled(cluster)
-        #expect(after.placementFaults == [])
-        let hasStayed = zip(places(in: before), places(in: after)).map { $0 == $1 }
-        #expect(hasStayed == before.zonesOfVoters.map { Set($0).count == 3 })
     }
 }

@@ -28,6 +28,8 @@ package enum PlantedFault: String, CaseIterable, Sendable {
     case answerBeforeCancels
     /// The ring has the members that this node believes alive, not those of the registry.
     case placeByGossip
+    /// The voters are chosen without regard to their zones, so the registry's are simply the oldest members.
+    case ignoreZones
     /// A node trusts its own clock even if its peers disagree.
     case trustOwnClock
     /// A lease is taken from its holder at the deadline, without the grace period.

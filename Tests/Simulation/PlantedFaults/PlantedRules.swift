@@ -62,6 +62,8 @@ extension PlantedFault: NodeRules, ShardRules {
         standard.isOnRing(member, health: health) && !(self == .placeByGossip && health == .dead)
     }
 
+    package var choosesVotersByZone: Bool { self != .ignoreZones }
+
     package func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome
     {
         let before = registry.replicas

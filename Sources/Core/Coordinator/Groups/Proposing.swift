@@ -133,7 +133,7 @@ extension NodeState {
             let room = sources.count(tallies, at: shard, budget: sourceBudget, in: &agenda)
             return room.map { .room($0) } ?? notLeaderAnswer(of: call)
         case .drain(let home): drainHere(toward: home, ticket: ticket)
-        case .report: return .report(report(for: peer))
+        case .report: return .report(report)
         }
         return nil
     }

@@ -12,10 +12,8 @@ extension ClusterView {
             Shard($0, survey, voters[$0], in: node, withDigest: digested.contains($0))
         }
         let leftOut = Self.membersLeftOut(survey, of: registry)
-        // Older programs do not report their strain, and a node without shards has none. Both would seem fast.
-        let comparable = survey.reports.filter { _, report in
-            registry.stateVersion >= StateVersion.votersByZone && report.replicas.contains { $0.group != .registry }
-        }
+        // A node without shards has no strain, and would seem fast.
+        let comparable = survey.reports.filter { _, report in report.replicas.contains { $0.group != .registry } }
         let bottlenecks = Bottleneck.find(in: comparable.mapValues(\.condition))
         let members = registry.members.map { member in
             let isStalled: Bool = survey.isDiskStalled(at: member.node)
@@ -60,7 +58,7 @@ extension ClusterView {
                 && members.allSatisfy { $0.findings.allSatisfy(\.isReplaced) },
             underReplicated: shards.count(where: \.isUnderReplicated))
         registryReplicas = Self.replicas(of: .registry, survey, voters[.registry], in: registry, withDigest: false)
-        isRegistryUnderReplicated = voters[.registry].isShort(of: node.ring.fewestRegistryVoters)
+        isRegistryUnderReplicated = voters[.registry].isShort(of: node.ring.voterCount)
         survivesFailures = voters.map(\.spare).min() ?? 0
         zones = Self.zones(of: registry, voters)
         replicationFactor = registry.replicationFactor

@@ -107,7 +107,7 @@ extension NodeState {
         if !check.slowCopiesTo.isEmpty { strain = .congested }
         if groups.isDiskStalled { strain = .stalled }
         requests.load.check(own: strain, in: &agenda)
-        guard strain != .light, registry.stateVersion >= StateVersion.ownCheckers else { return }
+        guard strain != .light else { return }
         for node in peers.nodes { peers.post(.strain(strain), to: node) }
     }
 
@@ -179,19 +179,6 @@ extension NodeState {
         report.condition.unlinked = registry.members.map(\.node).filter {
             $0 != identity.node && !peers.isConnected($0)
         }
-        return report
-    }
-
-    /// The report in a form that a peer can read. Older programs refuse one with later additions.
-    func report(for peer: NodeID) -> NodeReport {
-        var report = report
-        let version: UInt32 = registry.member(peer)?.stateVersion ?? 0
-        if version < StateVersion.datasets {
-            report.programVersion = ""
-            report.stalls = []
-        }
-        if version < StateVersion.reach { report.condition.findings = [] }
-        if version < StateVersion.longHistories { report.condition = NodeReport.Condition() }
         return report
     }
 

@@ -21,7 +21,7 @@ package indirect enum PeerMessage: Sendable {
     case pushPull(PushPull)
     /// The addresses of the members that the sender knows. The first message on every link.
     case contacts(Contacts)
-    /// Sent with the periodic announcement. Programs before ``StateVersion/ownCheckers`` cannot read it.
+    /// Sent with the periodic announcement.
     case strain(Strain)
 }
 

@@ -209,7 +209,7 @@ package struct NodeReport: Sendable, PackedRecord {
         /// The linked members from which no datagram arrives.
         package var unheard: [NodeID] = []
         package var findings: [Finding] = []
-        /// 0 if it is not known. Older programs skip this field and the following ones.
+        /// 0 if it is not known.
         package var bytesOnDisk: Int = 0
         /// The other voters of the groups that it leads.
         package var followers: [Follower] = []
@@ -251,8 +251,7 @@ package struct NodeReport: Sendable, PackedRecord {
     package var programVersion: String
     /// The stalled replicas. On the wire, they follow the report.
     package var stalls: [Stall]
-    /// On the wire, this precedes the report, and is left out if empty. Programs before ``StateVersion/longHistories``
-    /// cannot read it.
+    /// On the wire, this precedes the report, and is left out if empty.
     package var condition: Condition = Condition()
     package init(replicas: [Replica], clockOffsetMilliseconds: Int, programVersion: String = "", stalls: [Stall] = []) {
         self.programVersion = programVersion
@@ -261,7 +260,7 @@ package struct NodeReport: Sendable, PackedRecord {
         self.stalls = stalls
     }
 
-    /// Whether anything is written behind the report. Programs before ``StateVersion/datasets`` refuse that.
+    /// Whether anything is written behind the report.
     var hasAdditions: Bool { !programVersion.isEmpty || !stalls.isEmpty }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

@@ -95,7 +95,8 @@ struct WorkingVoters {
         guard let replica = survey.replica(of: key, on: holder), replica.id == voter else { return .missing }
         guard let leader, leader.node != holder, let report = survey.reports[leader.node] else { return nil }
         guard let follower = report.followers(in: key).first(where: { $0.replica == voter }) else {
-            // A leader before 0.6.0 says nothing about its voters. Only a tight limit keeps one that needs a copy out.
+            // A leader that has just handed over says nothing about its voters. Only a tight limit keeps one that needs a
+            // copy out.
             return replica.applied < due(Limits.announcementInterval, under: leader) ? .behind : nil
         }
         if follower.isSilent { return .cutOff }

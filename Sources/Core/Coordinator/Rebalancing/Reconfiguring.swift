@@ -29,9 +29,11 @@ extension NodeState {
         followEra()
         peers.noteRegistry(version: registry.version)
         if registry.members != before.members || registry.pins != before.pins
-            || registry.shardCount != before.shardCount || registry.stateVersion != before.stateVersion
+            || registry.shardCount != before.shardCount
         {
-            ring.update(registry) { [rules, peers] in rules.isOnRing($0, health: peers.health(of: $0.node)) }
+            ring.update(registry, choosesByZone: rules.choosesVotersByZone) { [rules, peers] in
+                rules.isOnRing($0, health: peers.health(of: $0.node))
+            }
             peers.updatePeers(registry: registry, in: &agenda)
             for member in before.members where registry.member(member.node) == nil {
                 peers.expel(member.node, registry: registry, in: &agenda)

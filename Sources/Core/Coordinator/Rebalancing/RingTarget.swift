@@ -13,8 +13,6 @@ struct RingTarget: Sendable {
     /// The voters of group 0, oldest members first, and everyone else.
     private var registryVoters: [NodeID] = []
     private var registryLearners: [NodeID] = []
-    /// The registry is under-replicated with fewer voters.
-    private(set) var fewestRegistryVoters: Int = 1
     /// By shard.
     private var shardTargets: [GroupTarget] = []
 
@@ -23,17 +21,14 @@ struct RingTarget: Sendable {
     private static let usualRegistryVoters: Int = 5
 
     /// Rebuilds the ring from the registry.
-    mutating func update(_ registry: Registry, isOnRing: (Registry.Member) -> Bool) {
+    mutating func update(_ registry: Registry, choosesByZone: Bool, isOnRing: (Registry.Member) -> Bool) {
         version = registry.version
         let active = registry.members.filter(isOnRing)
         // Members that are lost count: a failure never lowers the number of a shard's voters.
         let counted = registry.members.count { ($0.state == .active || $0.state == .lost) && !$0.isLeaving }
         voterCount = Self.odd(min(registry.replicationFactor, counted))
 
-        // With no zones known, each choice below takes its first candidates, as older programs do.
-        let choosesByZone = registry.stateVersion >= StateVersion.votersByZone
         zones = Zones(choosesByZone ? registry.members : [])
-        fewestRegistryVoters = choosesByZone ? voterCount : min(voterCount, Self.usualRegistryVoters)
 
         placeShards(of: registry, on: active)
         chooseRegistryVoters(among: active, countedMembers: counted)
@@ -67,8 +62,8 @@ struct RingTarget: Sendable {
     /// Takes the oldest members that the zones allow. Three that are spread are better than five that are not.
     private mutating func chooseRegistryVoters(among active: [Registry.Member], countedMembers: Int) {
         let oldest = active.sorted { ($0.joined, $0.node) < ($1.joined, $1.node) }.map(\.node)
-        let most = Self.odd(min(max(Self.usualRegistryVoters, fewestRegistryVoters), countedMembers))
-        let choices = stride(from: most, through: fewestRegistryVoters, by: -2).map { zones.choose($0, from: oldest) }
+        let most = Self.odd(min(max(Self.usualRegistryVoters, voterCount), countedMembers))
+        let choices = stride(from: most, through: voterCount, by: -2).map { zones.choose($0, from: oldest) }
         registryVoters = choices.first(where: zones.areSpread) ?? zones.choose(most, from: oldest)
     }
 
@@ -93,7 +88,7 @@ struct RingTarget: Sendable {
         case .registry:
             GroupTarget(
                 voters: registryVoters, learners: registryLearners,
-                voterCount: max(registryVoters.count, fewestRegistryVoters), leader: nil)
+                voterCount: max(registryVoters.count, voterCount), leader: nil)
         case .shard(let shard) where shard.index < shardTargets.count: shardTargets[shard.index]
         // The shards are not laid out yet.
         case .shard: GroupTarget(voters: [], learners: [], voterCount: voterCount, leader: nil)

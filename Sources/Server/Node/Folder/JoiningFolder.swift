@@ -44,10 +44,6 @@ package enum JoiningFolder {
         let answer = try await ask(
             JoinRequest(configuration, node: node, token: token), token, configuration,
             certificate: NodeCertificate.proof(of: key, now: Date()), logger: logger)
-        guard answer.refusal != JoinRefusal.malformed.description else {
-            throw StartError(
-                "the cluster cannot read this node's request", remedy: "if it runs release b5d8cf4, upgrade it first")
-        }
         guard let welcome = try answer.welcome() else {
             throw StartError(
                 "the cluster refused this node: \(answer.refusal ?? "no reason given")",

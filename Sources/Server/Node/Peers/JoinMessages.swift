@@ -21,8 +21,8 @@ package struct JoinRequest: Codable, Hashable, Sendable {
     package var hosts: [String]
     /// The secret of its token, base64url. Under the cluster secret it is not used.
     package var secret: String
-    /// The newest command version that the node can apply. Old programs omit it, which means 1.
-    package var stateVersion: UInt32?
+    /// The newest command version that the node can apply.
+    package var stateVersion: UInt32
 }
 
 extension JoinRequest {
@@ -55,7 +55,7 @@ extension JoinRequest {
         else { throw .malformed }
         return JoiningNode(
             node: node, key: key, name: name, http: http, peer: peer, zone: zone, weight: weight,
-            tokenDigest: SHA256.hash(secret), stateVersion: stateVersion ?? 1)
+            tokenDigest: SHA256.hash(secret), stateVersion: stateVersion)
     }
 
     /// Whether `text` is a `HOST:PORT` in canonical form.

@@ -37,6 +37,7 @@ extension PlantedFault {
         case .loseIncoming: "both directions"
         case .deleteInOneShard: "deletion"
         case .loseDiscoveries, .forgetDepth, .forgetReceipts, .forgetGrants: "discovery"
+        case .ignoreZones: "I22: the voters of the registry"
         case .keepUnwantedTasks: "I26"
         case .revertTooLittle, .ignoreUndo: "revert"
         case .openUnasked: "violated: a file opens only"
@@ -71,6 +72,12 @@ extension PlantedFault {
             .random("crawl", .shortened(.crawl))
         case .forgetReceipts, .forgetGrants:
             Detector(name: "InterruptedCrawl", lastSeed: 10) { try InterruptedCrawl(seed: $0, fault: $1).run() }
+        case .ignoreZones:
+            Detector(name: "drawnShape", lastSeed: 30) { seed, fault in
+                var scenario = Scenario.drawnShape(seed: seed)
+                scenario.fault = fault
+                return try scenario.run(seed: seed).violations
+            }
         case .loseRows, .keepUnwantedTasks: .random("datasets", .shortened(.datasets))
         case .dropNameless, .trustOlderLists, .forgetNewNames, .deleteOneName, .keepRevertedIDs:
             .random("accounts", .shortened(.accounts))

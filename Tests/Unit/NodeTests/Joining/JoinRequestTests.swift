@@ -24,13 +24,6 @@ struct JoinRequestTests {
         #expect(PeerIdentity(certificate) == PeerIdentity(cluster: cluster.name, node: newcomer.node))
     }
 
-    @Test("a request without a version means the first version")
-    func firstProgram() throws {
-        var request = try JoinRequest.sample()
-        request.stateVersion = nil
-        #expect(try JoinRequest(encoded: try request.encoded()).newcomer(with: []).stateVersion == 1)
-    }
-
     @Test("values that are invalid for a member are refused", arguments: excesses)
     func refused(_ change: Change) throws {
         var request = try JoinRequest.sample()
