@@ -20,7 +20,6 @@ let support: [Target] = layer("Support", [
     system("CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
     system("COpenSSL", pkgConfig: "libcrypto", apt: "libssl-dev"),
     system("CSQLite", pkgConfig: "sqlite3", apt: "libsqlite3-dev"),
-    system("CUchardet", pkgConfig: "uchardet", apt: "libuchardet-dev"),
     system("CXXHash", pkgConfig: "libxxhash", apt: "libxxhash-dev"),
     system("CZip", pkgConfig: "libzip", apt: "libzip-dev"),
     system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
@@ -44,7 +43,7 @@ let protocols: [Target] = layer("Protocols", [
 // swift-format-ignore
 let model: [Target] = layer("Model", [
     module("Values", imports: ["Coding", "HashRing", "Invariants"]),
-    module("Tables", imports: ["CExpat", "CUchardet", "CZip", "CZlib", "Files", "Values"]),
+    module("Tables", imports: ["CExpat", "CZip", "CZlib", "Files", "Values"]),
     module("API", imports: ["Coding", "HashRing", "Values"]),
 ])
 

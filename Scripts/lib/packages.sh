@@ -2,9 +2,9 @@
 # shellcheck disable=SC2154  # root is set by common.sh
 # The part of common.sh that finds and installs the system's packages. The scripts call them by Debian's names.
 
-# The program uses the system's SQLite, libcrypto, zlib and xxHash, and for people's files libzip, expat and uchardet.
+# The program uses the system's SQLite, libcrypto, zlib and xxHash, and for people's files libzip and expat.
 # The scripts ask nodes with curl.
-needed_packages=(libsqlite3-dev libssl-dev zlib1g-dev libxxhash-dev libzip-dev libexpat1-dev libuchardet-dev curl)
+needed_packages=(libsqlite3-dev libssl-dev zlib1g-dev libxxhash-dev libzip-dev libexpat1-dev curl)
 # For tools that are installed in the clone.
 tools=$root/.build/tools
 

@@ -37,7 +37,7 @@ public struct FileReading: Model {
         "otherSheets: those with rows; emptyCells and invalidCells: the invalid rows; remarks: ids that are not used"
     static let columnNote: String = "the heading of the accounts, its number from 1, or a path into JSON: user.handle"
     static let idColumnNote: String = "the heading of the accounts' ids, its number from 1, or none; found if not given"
-    static let encodingNote: String = "such as Windows-1251; detected if not given"
+    static let encodingNote: String = "such as Windows-1252, for a text without a byte-order mark; UTF-8 if not given"
     static let headerRowNote: String = "the row of the headings, from 1, or none; found if not given"
     package init() {}
 }

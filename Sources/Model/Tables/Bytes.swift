@@ -20,26 +20,6 @@ extension UInt8 {
 }
 
 extension String {
-    /// The text of a cell: UTF-8 if it is valid, and otherwise Windows-1252, as Excel saves CSV in western countries.
-    init(cell bytes: UnsafeBufferPointer<UInt8>) {
-        var bits: UInt8 = 0
-        for byte in bytes { bits |= byte }
-        if bits < 0x80 {
-            self.init(decoding: bytes, as: UTF8.self)
-        } else if let valid = String(validating: bytes, as: UTF8.self) {
-            self = valid
-        } else {
-            let units = bytes.map { (0x80..<0xA0).contains($0) ? Self.windowsLetters[Int($0) - 0x80] : UInt16($0) }
-            self.init(decoding: units, as: UTF16.self)
-        }
-    }
-
-    init(cell bytes: ArraySlice<UInt8>) { self = bytes.withUnsafeBufferPointer { String(cell: $0) } }
-
-    /// The bytes 0x80 to 0x9F, where Windows-1252 differs from Unicode.
-    private static let windowsLetters: [UInt16] = Array(
-        "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ".utf16)
-
     /// Whether one letter has thousands of accents. Comparing such a text takes quadratic time.
     var hasEndlessMarks: Bool {
         let most: Int = 2000

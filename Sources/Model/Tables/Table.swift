@@ -36,6 +36,7 @@ package struct ReadingChoices: Sendable {
     package var column: String?
     package var idColumn: String?
     package var sheet: String?
+    /// The encoding of a text without a byte-order mark; `nil` for UTF-8.
     package var encoding: String?
     /// The line of the headings, from 1, or `none`.
     package var headerRow: String?

@@ -11,6 +11,8 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     package var isTooLarge: Bool
     /// Whether the cause is a problem of this machine, such as a full disk, and not of the file.
     package var isLocal: Bool = false
+    /// Whether the text has bytes that are invalid whatever follows them, unlike a character that is cut off.
+    package internal(set) var isAboutInvalidBytes: Bool = false
     /// If two columns hold accounts, their numbers from 1.
     package internal(set) var rivalColumns: [Int] = []
 
@@ -111,10 +113,8 @@ package enum TableLimits {
     static let pieceBytes: Int = 4096
     /// Bytes read from a temporary file or written to it at a time.
     static let blockBytes: Int = 64 << 10
-    /// Bytes from which the encoding and the format are detected.
+    /// Bytes from which a text is told from other formats.
     static let beginningBytes: Int = 256
-    /// Bytes from which a code page is detected, counted from the first that is not ASCII.
-    static let codePageBytes: Int = 256 << 10
     /// The maximum length of user-supplied text in a message, and the maximum number of columns or sheets that a
     /// message lists.
     package static let shownCharacters: Int = 64

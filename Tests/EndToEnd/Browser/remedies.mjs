@@ -1,7 +1,7 @@
 // A job with gaps, which the console's buttons fill. Scripts/dev/test-browser runs this.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
 import { fetchPatiently } from "./retries.mjs";
 import { binary, bluesky, checkLayout, folder, freePorts, openBrowser, run, signIn, step } from "./rig.mjs";
@@ -28,7 +28,8 @@ for (const [index, person] of people.entries()) person.follows = bluesky.account
 const among = people.flatMap(({ follows }) => follows).filter(other => people.includes(other)).length;
 const follows = people.flatMap(({ follows }) => follows).length.toLocaleString("en");
 
-step("another sheet is chosen");
+step("an encoding and another sheet are chosen");
+writeFileSync(`${folder}/western.csv`, `Name,Handle\nMüller,${people[0].name}\n`, "latin1");
 const table = accounts => [["Handle"], ...accounts.map(({ name }) => [name])];
 writeWorkbook(`${folder}/people.xlsx`, { Former: table(bluesky.accounts.slice(100, 103)), Present: table(people) });
 const service = "dmcheck-bluesky";
@@ -37,6 +38,11 @@ await call("POST", `services/${service}/pause`);
 const browser = openBrowser();
 let tab = await browser.open(`${base}/dashboard/datasets`);
 await signIn(tab, operator);
+await tab.choose("#file", `${folder}/western.csv`);
+await tab.shows("#upload", /line 2 is not valid UTF-8/);
+assert.equal(await tab.evaluate("document.querySelector('#encodings').hidden"), false);
+await tab.fill("#encoding", "Windows-1252");
+await tab.shows("#first-rows", /Müller/);
 await tab.choose("#file", `${folder}/people.xlsx`);
 await tab.shows("#upload", /Only the sheet “Former” is read/);
 await tab.fill("#sheet", "Present");

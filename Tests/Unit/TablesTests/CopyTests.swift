@@ -27,12 +27,15 @@ struct CopyTests {
         text.replacing("~", with: "earlier ").replacing("dm", with: "unknown")
     }
 
-    private static func copy(_ bytes: [UInt8], _ headings: [String] = usual, mark: String = "~") async throws -> [UInt8]
-    {
-        let (table, file) = (try await Table(bytes), try ScratchFile.nameless(in: Table.scratch))
+    private static func copy(
+        _ bytes: [UInt8], _ headings: [String] = usual, mark: String = "~", encoding: String? = nil
+    ) async throws -> [UInt8] {
+        let choices = ReadingChoices(encoding: encoding)
+        let (table, file) = (try await Table(bytes, .dataset, choices), try ScratchFile.nameless(in: Table.scratch))
         try file.write(bytes)
         let copy = try await AnsweredCopy(
-            of: file, layout: table.layout, ReadingOptions(purpose: .dataset, scratchFolder: Table.scratch),
+            of: file, layout: table.layout,
+            ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: Table.scratch),
             adding: sets(headings, in: table))
         var result: [UInt8] = []
         for row in table.rows {
@@ -81,9 +84,9 @@ struct CopyTests {
             expected += row + Self.usual.map { separator + Self.answer($0, line: line) }.joined()
         }
         let last = some(["", end, end + end])
-        let first = try await Self.copy(encoded(input + last), mark: "earlier ")
+        let first = try await Self.copy(encoded(input + last), mark: "earlier ", encoding: foreign?.0)
         #expect(first == encoded(Self.earlier(expected + last)))
-        #expect(try await Self.copy(first) == encoded(expected + last))
+        #expect(try await Self.copy(first, encoding: foreign?.0) == encoded(expected + last))
     }
 
     @Test("short rows are filled, long ones keep their cells, and a list without a header gets one")
@@ -275,11 +278,17 @@ struct CopyTests {
             ("column C", Self.workbook(["Note", "handle", "note"], table: "A1:B2")),
             ("JSON", Array(#"[{"handle":"a.example"}]"#.utf8)),
             ("headings", WorkbookTests.workbook(WorkbookTests.rows(["a.example"], ["b.example"]))),
-            ("would change", [0xFF, 0xFE] + "handle,n\na.example,".utf8.flatMap { [$0, 0] } + [0x00, 0xD8]),
         ]
         for (words, bytes) in files {
             let error = await #expect(throws: TableError.self) { try await Self.copy(bytes) }
             #expect(error?.description.contains(words) == true, "\(words): \(String(describing: error))")
         }
+    }
+
+    @Test("a character that its code page writes in another way is refused")
+    func twoSpellings() async {
+        let bytes: [UInt8] = Array("handle,n\na.example,".utf8) + [0x87, 0x90]
+        let error = await #expect(throws: TableError.self) { try await Self.copy(bytes, encoding: "Shift_JIS") }
+        #expect(error?.description.contains("would change") == true)
     }
 }

@@ -57,7 +57,8 @@ struct DatasetReadingTests {
     @Test("cells keep their line ends and blanks, and Windows-1252 is decoded")
     func cells() async throws {
         let bytes = Array("handle,bio\r\na,\"x\r\ny\rz\"\r\nb, \"Red\" Smith\r\nc,K".utf8) + [0xF6, 0x80]
-        #expect(try await Table(bytes).texts.map(\.last) == ["x\r\ny\rz", " \"Red\" Smith", "Kö€"])
+        let table = try await Table(bytes, .dataset, ReadingChoices(encoding: "Windows-1252"))
+        #expect(table.texts.map(\.last) == ["x\r\ny\rz", " \"Red\" Smith", "Kö€"])
     }
 
     @Test("JSON keeps its types, and a new key is a new column")

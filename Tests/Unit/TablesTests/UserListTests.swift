@@ -7,6 +7,7 @@ import Values
 @Suite("Lists of users are read in common formats without losing a row")
 struct UserListTests {
     private static let clean = "screenName,accountID\nlone_pine,1\nwet_stone,2\n"
+    private static let halfCharacter: [UInt8] = [0x3D, 0xD8]
 
     /// The same two users, as programs save them.
     private static let files: [(String, [UInt8])] = [
@@ -17,8 +18,11 @@ struct UserListTests {
         ("tabs", utf8(clean.replacing(",", with: "\t"))),
         ("UTF-16 LE", [0xFF, 0xFE] + utf16(clean)),
         ("UTF-16 BE", [0xFE, 0xFF] + swapped(utf16(clean))),
-        ("UTF-16 LE without a mark", utf16(clean)),
-        ("UTF-16 BE without a mark", swapped(utf16(clean))),
+        ("UTF-32 LE", utf32("\u{FEFF}" + clean)),
+        (
+            "half of a character elsewhere in UTF-16",
+            utf16("\u{FEFF}screenName,bio,accountID\nlone_pine,") + halfCharacter + utf16(",1\nwet_stone,,2")
+        ),
         ("a named separator", utf8("sep=;\r\n" + clean.replacing(",", with: ";"))),
         ("empty rows and columns", utf8("screenName,accountID,,\nlone_pine,1,,\n,,,\nwet_stone,2,,,,\n,,,\n\n")),
         ("titles above the header", utf8("Users to check,\n\n" + clean)),
@@ -44,7 +48,7 @@ struct UserListTests {
     ]
 
     @Test(
-        "separator, encoding, line ends, headings and spreadsheet artefacts are detected",
+        "separator, byte-order mark, line ends, headings and spreadsheet artefacts are detected",
         arguments: UserListTests.files)
     func dialects(name: String, file: [UInt8]) throws {
         for size in [1, 2, 3, 7, 1000] {
@@ -71,7 +75,7 @@ struct UserListTests {
     func unreadable() {
         let files: [(String, [UInt8])] = [
             ("empty", []), ("empty", Self.utf8("\n \n,,\n")), ("2 \"year\"", Self.utf8("city,year\nParis,2024")),
-            ("two columns", Self.utf8("screenName,screenname\na,b")), ("UTF-32", [0xFF, 0xFE, 0, 0, 0x61, 0, 0, 0]),
+            ("two columns", Self.utf8("screenName,screenname\na,b")), ("CSV UTF-8", Self.utf16(Self.clean)),
             ("HTML", Self.utf8("<table><tr><td>a</td></tr></table>")),
             ("not text", [0x61, 0, 0, 0x61, 0, 0, 1, 2, 0, 0, 3, 0]),
         ]
@@ -95,8 +99,6 @@ struct UserListTests {
         #expect(Self.rows(batch) == names.map { _ in "alice 7" })
         let padded = try Self.decode(.csv, Self.utf8("screenName,accountID,city\nalice\0,7,Oslo\nbob,8,Paris"))
         #expect(Self.rows(padded) == ["alice 7", "bob 8"])
-        let windows = try Self.decode(.csv, Self.utf8("screenName\n") + [0xA0] + Self.utf8("alice") + [0xA0, 0xA0])
-        #expect(Self.rows(windows) == ["alice -"])
 
         let ids = ["=\"783214\"", "'783214", " 783214 ", "783214.0", "\"=\"\"783214\"\"\""]
         let known = try Self.decode(.csv, Self.utf8("screenName,accountID\n" + ids.map { "a,\($0)\n" }.joined()))
@@ -313,6 +315,9 @@ struct UserListTests {
 
     private static func utf8(_ text: String) -> [UInt8] { Array(text.utf8) }
     private static func utf16(_ text: String) -> [UInt8] { text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] } }
+    private static func utf32(_ text: String) -> [UInt8] {
+        text.unicodeScalars.flatMap { scalar in withUnsafeBytes(of: scalar.value.littleEndian) { [UInt8]($0) } }
+    }
     private static func swapped(_ bytes: [UInt8]) -> [UInt8] {
         stride(from: 0, to: bytes.count, by: 2).flatMap { [bytes[$0 + 1], bytes[$0]] }
     }

@@ -40,7 +40,8 @@ struct Exclusions: Sendable {
                         error.rivalColumns.isEmpty
                         ? "copy rows together with their row of headings, or head the column of accounts \"handle\""
                         : "move them into one column, or head a column \"note\" if it is not to be left out"
-                    let advice: String = error.withoutOptions == error.description ? "" : "; \(remedy)"
+                    let isComplete: Bool = error.field == "encoding" || error.withoutOptions == error.description
+                    let advice: String = isComplete ? "" : "; \(remedy)"
                     throw CommandFailure("--except \(path): \(error.withoutOptions)\(advice)")
                 }
             case .names(let typed):

@@ -14,6 +14,8 @@ package struct AnswerSource {
     let accountHeading: String?
     /// Whether `--update` does what the command was meant to do, and keeps the owner's work.
     private(set) var suitsUpdate: Bool = false
+    /// The encoding that the table is written in, if an option names it.
+    private(set) var encoding: String?
     /// Is the same when the same command is repeated.
     let identity: String
     /// Passes on all rows, before any filter.
@@ -44,6 +46,7 @@ package struct AnswerSource {
         filter = plan.filter
         accountHeading = input?.heading
         suitsUpdate = plan.source.origin.groups != nil && !dropsRows
+        encoding = plan.isLikeInput ? plan.source.choices.encoding : nil
         identity = "check \(OutputFile.target(of: plan.source.file).path) \(filter.leavesRowsOut) \(plan.likeInput)"
         read = { each in
             guard let input else { return }

@@ -80,14 +80,17 @@ struct Replacement {
         var firstLine: Int?
         let layout: TableLayout
         do {
-            layout = try await Self.readAnswers(in: file, accountHeading: source.accountHeading) { layout, rows in
+            layout = try await Self.readAnswers(
+                in: file, accountHeading: source.accountHeading, encoding: source.encoding
+            ) { layout, rows in
                 firstLine = firstLine ?? rows.first?.line
                 work.add(rows, of: layout)
             }
         } catch let other as NoAnswers {
             return ([Self.everything(ofNo: "answer table")] + Self.otherSheets(of: other.layout), false)
         } catch let error as TableError where !error.isLocal {
-            return (["all that it holds, since it cannot be read as an answer table"], false)
+            let form: String = error.field == "encoding" ? " in \(source.encoding ?? "UTF-8")" : ""
+            return (["all that it holds, since it cannot be read as an answer table\(form)"], false)
         }
         if !work.isEmpty { try await source.read { work.subtract($1, of: $0) } }
         var losses: [String] = work.phrases
@@ -129,7 +132,9 @@ struct Replacement {
     }
 
     /// Reads an answer table. If its column of accounts is unclear, any column will do to compare the cells.
-    static func readAnswers(in file: ScratchFile, accountHeading: String?, each: AnswerSource.Rows) async throws
+    static func readAnswers(
+        in file: ScratchFile, accountHeading: String?, encoding: String? = nil, each: AnswerSource.Rows
+    ) async throws
         -> TableLayout
     {
         // A table without rows has no accounts by which to find its headings.
@@ -148,7 +153,8 @@ struct Replacement {
             }
             do {
                 let layout: TableLayout = try await TableReader.read(
-                    FileChunks(rewinding: file.number), options(column: column, headerRow: headerRow)
+                    FileChunks(rewinding: file.number),
+                    options(column: column, headerRow: headerRow, encoding: encoding)
                 ) { try take($0, $1) }
                 try take(layout, [])
                 return layout
@@ -162,8 +168,8 @@ struct Replacement {
         throw failure ?? TableError("it cannot be read")
     }
 
-    private static func options(column: String?, headerRow: String?) throws -> ReadingOptions {
-        var choices = ReadingChoices(column: column, headerRow: headerRow)
+    private static func options(column: String?, headerRow: String?, encoding: String? = nil) throws -> ReadingOptions {
+        var choices = ReadingChoices(column: column, encoding: encoding, headerRow: headerRow)
         choices.areAnswersOwn = true
         return ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: try KeptWork.parent())
     }

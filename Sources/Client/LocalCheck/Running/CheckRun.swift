@@ -52,9 +52,7 @@ struct CheckRun: Sendable {
     }
 
     func run() async throws -> CheckSummary {
-        let kept = try KeptWork(
-            in: KeptWork.parent(), contents: columns[0].input.digest, terms: columns.flatMap { terms(of: $0.input) },
-            isFresh: plan.fresh)
+        let kept: KeptWork = try openKeptWork()
         let node: RunningNode = try await startNode(in: kept)
         let result: Result<CheckSummary, any Error>
         do {
@@ -100,11 +98,21 @@ struct CheckRun: Sendable {
         return zip(inputs, answers).map { Column(input: $0, answers: $1) }
     }
 
+    private func openKeptWork() throws -> KeptWork {
+        let (parent, contents): (String, [UInt8]) = (try KeptWork.parent(), columns[0].input.digest)
+        // Releases up to 0.10.0 read a code page without the option, and kept the work under terms without it.
+        let candidates: [[String]] = [source.choices.encoding, nil].map { encoding in
+            columns.flatMap { terms(of: $0.input, encoding: encoding) }
+        }
+        let begun: [String]? = candidates.first { KeptWork.exists(in: parent, contents: contents, terms: $0) }
+        return try KeptWork(in: parent, contents: contents, terms: begun ?? candidates[0], isFresh: plan.fresh)
+    }
+
     /// The options that invalidate saved work.
-    private func terms(of input: CheckInput) -> [String] {
+    private func terms(of input: CheckInput, encoding: String?) -> [String] {
         let path: String? = input.options.choices.column.flatMap { $0.contains(".") ? $0 : nil }
         let choices: [String?] = [
-            path, source.choices.idColumn, source.choices.encoding, plan.maxAgeSeconds.map { "\($0)s" },
+            path, source.choices.idColumn, encoding, plan.maxAgeSeconds.map { "\($0)s" },
             source.details ? "details" : nil, input.reading, source.choices.headerRow.map { "header \($0)" },
         ]
         return source.questions.map(\.rawValue) + [

@@ -34,6 +34,10 @@ final class KeptWork: Sendable {
         return folder
     }
 
+    static func exists(in parent: String, contents: [UInt8], terms: [String]) -> Bool {
+        FileManager.default.fileExists(atPath: path(in: parent, contents, terms))
+    }
+
     /// Opens or makes the folder, and removes all work that has expired.
     init(in parent: String, contents: [UInt8], terms: [String], isFresh: Bool) throws(CommandFailure) {
         self.parent = parent

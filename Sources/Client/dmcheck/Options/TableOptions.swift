@@ -54,7 +54,7 @@ struct DatasetSource: ParsableArguments {
                 "The column of the accounts' ids. An id takes priority over a name.", valueName: "heading|number|none"))
         var idColumn: String?
 
-        @Option(help: ArgumentHelp("The file's encoding, such as Windows-1251 (default: detected).", valueName: "name"))
+        @Option(help: ArgumentHelp("The file's encoding, such as Windows-1252 (default: UTF-8).", valueName: "name"))
         var encoding: String?
 
         @Option(help: ArgumentHelp("The sheet of a workbook (default: the first).", valueName: "name"))

@@ -14,7 +14,7 @@ struct CSVFields {
             let isOpen: Bool = split(bytes) { cell, marks in
                 let text: String =
                     marks.map { Self.quoted(bytes, cell, marks: $0) }
-                    ?? String(cell: UnsafeBufferPointer(rebasing: bytes[cell]))
+                    ?? String(decoding: UnsafeBufferPointer(rebasing: bytes[cell]), as: UTF8.self)
                 cells.append(Cell(FormulaGuard.removed(from: text)))
             }
             return (cells, isOpen)
@@ -68,15 +68,15 @@ struct CSVFields {
     {
         // With text after the closing mark, the marks are the writer's own: `"Red" Smith`.
         guard bytes[(marks.close + 1)..<cell.upperBound].allSatisfy({ $0 <= .space }) else {
-            return String(cell: UnsafeBufferPointer(rebasing: bytes[cell]))
+            return String(decoding: UnsafeBufferPointer(rebasing: bytes[cell]), as: UTF8.self)
         }
         let text = UnsafeBufferPointer(rebasing: bytes[(marks.open + 1)..<marks.close])
-        guard text.contains(.quote) else { return String(cell: text) }
+        guard text.contains(.quote) else { return String(decoding: text, as: UTF8.self) }
         var isDoubled = false
         let plain = text.filter { byte in
             isDoubled = byte == .quote && !isDoubled
             return !isDoubled
         }
-        return String(cell: plain[...])
+        return String(decoding: plain, as: UTF8.self)
     }
 }

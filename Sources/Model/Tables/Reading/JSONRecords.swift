@@ -147,7 +147,7 @@ struct JSONRecords {
         }
         if isObject, !value.isElement, count == 0, waiting.isEmpty,
             !items.contains(where: { "\(collector.options.choices.column ?? "").".hasPrefix($0.key + ".") }),
-            let people = Self.people(in: String(cell: value.bytes))
+            let people = Self.people(in: String(decoding: value.bytes, as: UTF8.self))
         {
             waiting = people.map { Value(bytes: $0[...], isElement: true) }[...]
             collector.shape.kind = .json(isLines: false)
@@ -244,7 +244,7 @@ struct JSONRecords {
             throw value.isTooLong ? Self.tooLong(line: line) : .rowTooLarge(line: line)
         }
         count += 1
-        let cells = reason == .lineTooLong ? [] : [Cell(String(cell: value.bytes))]
+        let cells = reason == .lineTooLong ? [] : [Cell(String(decoding: value.bytes, as: UTF8.self))]
         try collector.add(
             Record(line: line, cells: cells, fault: InvalidRow(line: line, bytes: value.bytes, reason: reason)))
     }

@@ -1,7 +1,7 @@
 /// Reads one JSON value as cells. What is nested in it is checked, and kept as text.
 ///
-/// Unlike the parser for requests, it takes what programs write into files: `NaN`, half of a surrogate pair, bytes of
-/// Windows-1252, and a comma before a closing bracket.
+/// Unlike the parser for requests, it takes what programs write into files: `NaN`, half of a surrogate pair, and a
+/// comma before a closing bracket.
 struct JSONScanner {
     /// A member of an object or an element of an array.
     struct Item {
@@ -41,9 +41,10 @@ struct JSONScanner {
         switch written[0] {
         case .quote: return Cell(text(of: bytes, in: range))
         case .openBrace, .openBracket: return Cell(compact(written), kind: .json)
-        case UInt8(ascii: "t"), UInt8(ascii: "f"): return Cell(String(cell: written), kind: .flag)
+        case UInt8(ascii: "t"), UInt8(ascii: "f"): return Cell(String(decoding: written, as: UTF8.self), kind: .flag)
         case UInt8(ascii: "n"), UInt8(ascii: "N"): return Cell("", kind: .json)
-        default: return Cell(String(cell: written), kind: written.last?.isDigit == true ? .number : .text)
+        default:
+            return Cell(String(decoding: written, as: UTF8.self), kind: written.last?.isDigit == true ? .number : .text)
         }
     }
 
@@ -150,7 +151,7 @@ struct JSONScanner {
     /// The value of a valid string, whose range includes its quotation marks.
     private static func text(of bytes: UnsafeBufferPointer<UInt8>, in range: Range<Int>) -> String {
         let written = UnsafeBufferPointer(rebasing: bytes[(range.lowerBound + 1)..<(range.upperBound - 1)])
-        guard written.contains(.backslash) else { return String(cell: written) }
+        guard written.contains(.backslash) else { return String(decoding: written, as: UTF8.self) }
         var plain: [UInt8] = []
         var index = 0
         while index < written.count {
@@ -169,7 +170,7 @@ struct JSONScanner {
                 index += 1
             }
         }
-        return String(cell: plain[...])
+        return String(decoding: plain, as: UTF8.self)
     }
 
     /// A valid array or object as strict JSON on one line.
@@ -194,6 +195,6 @@ struct JSONScanner {
                 text += token
             }
         }
-        return String(cell: text[...])
+        return String(decoding: text, as: UTF8.self)
     }
 }

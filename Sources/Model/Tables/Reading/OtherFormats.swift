@@ -62,7 +62,5 @@ enum OtherFormats {
         ([0xFD, 0x37, 0x7A, 0x58, 0x5A], "it is compressed with xz; unpack it first"),
         ([0x28, 0xB5, 0x2F, 0xFD], "it is compressed with zstd; unpack it first"),
         ([0x25, 0x50, 0x44, 0x46], "it is a PDF; save the list as CSV"),
-        ([0xFF, 0xFE, 0x00, 0x00], "its encoding is UTF-32; save it as UTF-8"),
-        ([0x00, 0x00, 0xFE, 0xFF], "its encoding is UTF-32; save it as UTF-8"),
     ]
 }

@@ -120,8 +120,7 @@ package struct TextTable {
     package var layout: TableLayout {
         var layout: TableLayout = collector.layout
         layout.notes.encoding = encoding.name
-        if let hint = encoding.hint { layout.notes.hints.append(hint) }
-        if encoding.name != CodePage.utf8 || !encoding.mark.isEmpty { layout.shape.hasExtras = true }
+        if !encoding.isUnchanged || !encoding.mark.isEmpty { layout.shape.hasExtras = true }
         return layout
     }
 

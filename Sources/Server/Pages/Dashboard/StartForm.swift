@@ -7,7 +7,22 @@ struct StartForm {
     /// The dataset whose corrected file is loaded.
     var replaced: Dataset?
 
+    /// What a text without a byte-order mark may be saved in, by iconv's names.
+    private static let encodings: [(name: String, use: String)] = [
+        ("UTF-8", "Unicode"), ("Windows-1252", "Western European"), ("Windows-1250", "Central European"),
+        ("Windows-1257", "Baltic"), ("Windows-1251", "Cyrillic"), ("KOI8-R", "Cyrillic"), ("Windows-1253", "Greek"),
+        ("Windows-1254", "Turkish"), ("Windows-1255", "Hebrew"), ("Windows-1256", "Arabic"), ("Windows-874", "Thai"),
+        ("Windows-1258", "Vietnamese"), ("Shift_JIS", "Japanese"), ("EUC-JP", "Japanese"), ("CP949", "Korean"),
+        ("GB18030", "Simplified Chinese"), ("Big5", "Traditional Chinese"), ("Macintosh", "Western European on a Mac"),
+        ("UTF-16LE", "Unicode"), ("UTF-16BE", "Unicode"),
+    ]
+
     var html: HTML {
+        let encodings: [HTML] = Self.encodings.map { name, use in
+            """
+            <option value="\(name == "UTF-8" ? "" : name)">\(use) (\(name))</option>
+            """
+        }
         let asked: [String] = replaced?.questions ?? [Question.dm.rawValue]
         let choices: [HTML] = Question.allCases.map(\.rawValue).map { name in
             """
@@ -36,7 +51,7 @@ struct StartForm {
             <div id="sheets" hidden><label for="sheet">Sheet</label><select id="sheet"></select></div>
             <div id="sheet-names" hidden><label for="sheet-name">Name of the sheet</label><input id="sheet-name" type="text"></div>
             <div id="header-rows" hidden><label for="header-row">Row of the headings, or “none”</label><input id="header-row" type="text" placeholder="found by itself"></div>
-            <div id="encodings" hidden><label for="encoding">Encoding, such as Windows-1250</label><input id="encoding" type="text"></div></div>
+            <div id="encodings" hidden><label for="encoding">Encoding of the file</label><select id="encoding">\(encodings)</select></div></div>
             <div id="preview" hidden><div class="fields">
             <div><label for="column">Column of accounts</label><select id="column" required></select></div>
             <div><label for="id-column">Column of their ids</label><select id="id-column"></select></div>

@@ -173,7 +173,9 @@ extension Endpoints {
             preview.reading = FileReading(whole.notes)
         } catch let error as TableError {
             // A preview gets a truncated file, so an error after the first rows is expected. A count needs the whole file.
-            if preview.rows.isEmpty || removed != nil { throw HTTPProblem(error).closing() }
+            if preview.rows.isEmpty || removed != nil || error.isAboutInvalidBytes {
+                throw HTTPProblem(error).closing()
+            }
         }
         let hints: [String] = (preview.reading?.hints ?? []) + contactHints
         if !hints.isEmpty { preview.reading?.hints = hints }

@@ -74,6 +74,22 @@ struct ConsoleRouteTests {
         }
     }
 
+    @Test("a preview refuses invalid bytes below its first rows, but not a character that its end cuts off")
+    func previewOfInvalidBytes() async throws {
+        try await TestNode.run { node in
+            let rows: String = "Handle,Name\n" + String(repeating: "@ann.example.com,Ann\n", count: 5000)
+            func preview(endingIn end: [UInt8]) async throws -> Answer {
+                try await node.api.raw(
+                    .POST, "/v1/dataset-previews", token: node.api.operatorToken,
+                    body: .init(bytes: Array(rows.utf8) + end))
+            }
+            let refused: Answer = try await preview(endingIn: [0xE9, 0x0A])
+            #expect(refused.status == 422)
+            #expect(try refused.json["field"] == "encoding")
+            #expect(try await preview(endingIn: [0xC3]).status == 200)
+        }
+    }
+
     @Test("a preview shows the column that a dataset would take, and stores nothing")
     func preview() async throws {
         try await TestNode.run { node in

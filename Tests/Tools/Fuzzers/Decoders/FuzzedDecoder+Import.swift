@@ -9,8 +9,12 @@ extension FuzzedDecoder {
     static let csv = stream("csv", isNDJSON: false)
     static let ndjson = stream("ndjson", isNDJSON: true)
 
-    /// A file of any format.
-    static let table = FuzzedDecoder("table", asynchronously: readAndCopy)
+    /// A file of any format. One that is not UTF-8 is read in a code page of single bytes and in one of pairs.
+    static let table = FuzzedDecoder("table") { bytes async throws(ViolatedGuarantee) in
+        try await readAndCopy(bytes)
+        guard String(validating: bytes, as: UTF8.self) == nil else { return }
+        for encoding in ["Windows-1251", "Shift_JIS"] { try await readAndCopy(bytes, encoding: encoding) }
+    }
 
     /// The parts of a workbook, with a zero byte between them. Changes to a packed one would only break its checksums.
     static let workbook = FuzzedDecoder("workbook") { bytes async throws(ViolatedGuarantee) in
@@ -26,8 +30,10 @@ extension FuzzedDecoder {
     }
 
     /// A file that can be read is refused before its first answer, or given back whole.
-    private static func readAndCopy(_ bytes: [UInt8]) async throws(ViolatedGuarantee) {
-        let options = ReadingOptions(purpose: .dataset, scratchFolder: FileManager.default.temporaryDirectory.path)
+    private static func readAndCopy(_ bytes: [UInt8], encoding: String? = nil) async throws(ViolatedGuarantee) {
+        let options = ReadingOptions(
+            purpose: .dataset, choices: ReadingChoices(encoding: encoding),
+            scratchFolder: FileManager.default.temporaryDirectory.path)
         func read(_ bytes: [UInt8], each: ([TableRow]) -> Void) async throws -> TableLayout {
             let chunks = AsyncStream<[UInt8]> {
                 $0.yield(bytes)

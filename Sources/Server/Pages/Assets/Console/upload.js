@@ -69,6 +69,7 @@ class UploadForm {
   #ids = find("id-column", HTMLSelectElement);
   #contacted = find("contacted-column", HTMLSelectElement);
   #sheet = find("sheet", HTMLSelectElement);
+  #encoding = find("encoding", HTMLSelectElement);
   #reading = new AbortController();
   /** @type {import("./group.js").Source | undefined} */
   #source;
@@ -86,7 +87,7 @@ class UploadForm {
   #options(column) {
     const sheet = this.#sheet.value || input("sheet-name").value.trim();
     const headerRow = input("header-row").value.trim();
-    const choices = { column, sheet, headerRow, idColumn: this.#ids.value, encoding: input("encoding").value.trim() };
+    const choices = { column, sheet, headerRow, idColumn: this.#ids.value, encoding: this.#encoding.value };
     return new URLSearchParams(Object.entries(choices).filter(([, value]) => value));
   }
 
@@ -101,7 +102,8 @@ class UploadForm {
   forget() {
     this.#source = undefined;
     this.#sheet.replaceChildren();
-    for (const id of ["sheet-name", "header-row", "encoding"]) input(id).value = "";
+    for (const id of ["sheet-name", "header-row"]) input(id).value = "";
+    this.#encoding.value = "";
     for (const id of ["preview", "sheets", "sheet-names", "header-rows", "encodings"]) part(id).hidden = true;
     input("agreed").checked = false;
     this.#say("");
@@ -237,7 +239,6 @@ class UploadForm {
     if (senders) sentences.push(this.#takeSenders(senders));
     if (scale > 1) sentences.push("Only the beginning of this large file has been looked at.");
     part("findings").replaceChildren(...sentences.map(text => element("li", {}, text)));
-    if (reading?.encoding && reading.encoding !== "UTF-8") part("encodings").hidden = false;
     this.#column.value = isChosen ? String(column) : "";
     const cells = rows.map(row => [
       ...(isChosen ? [(row.account ?? "no account") + (row.doubtful ? " (doubtful)" : "")] : []),

@@ -329,6 +329,25 @@ extension RealNodes {
             }
         }
 
+        @Test("a code page is refused before any look-up, and the advised command works, also for a second time")
+        func namedCodePage() async throws {
+            try await Desk.with { desk in
+                let file: Data = Data(Array("Name,handle\nM".utf8) + [0xFC] + "ller,m1.example\n".utf8)
+                try file.write(to: URL(filePath: desk.path("in.csv")))
+                let line: String = "check ~/in.csv --like-input -o ~/out.csv"
+                let said: String = try await desk.run(line, status: 1).said
+                #expect(said.contains("line 2 is not valid UTF-8") && said.contains("out.csv --encoding Windows-1252"))
+                let exclusion: String = try await desk.run("check @m2.example --except ~/in.csv", status: 1).said
+                #expect(exclusion.contains("line 2") && exclusion.contains("CSV UTF-8"))
+                #expect(!exclusion.contains("--encoding") && desk.asked.isEmpty)
+                for _ in 0..<2 {
+                    #expect(try await desk.start(line + " --encoding Windows-1252").ended().status == 0)
+                }
+                let written: String = try String(contentsOfFile: desk.path("out.csv"), encoding: .isoLatin1)
+                #expect(written.contains("Müller,m1.example,"))
+            }
+        }
+
         @Test("bios are not written into a code page, and that is told before any look-up")
         func codePage() async throws {
             try await Desk.with { desk in
