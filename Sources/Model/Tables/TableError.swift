@@ -11,6 +11,7 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     package var isTooLarge: Bool
     /// Whether the cause is a problem of this machine, such as a full disk, and not of the file.
     package var isLocal: Bool = false
+    private(set) var isAboutEmptyTable: Bool = false
     /// Whether the text has bytes that are invalid whatever follows them, unlike a character that is cut off.
     package internal(set) var isAboutInvalidBytes: Bool = false
     /// If two columns hold accounts, their numbers from 1.
@@ -26,9 +27,11 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
         self.isTooLarge = isTooLarge
     }
 
-    static let empty: TableError = TableError("it is empty; give a file with one account in each row")
-
-    package var isAboutEmptyTable: Bool { cause.hasPrefix(Self.empty.cause) }
+    static var empty: TableError {
+        var error = TableError("it is empty; give a file with one account in each row")
+        error.isAboutEmptyTable = true
+        return error
+    }
 
     /// A dataset needs at least one account.
     package static func noAccount(in layout: TableLayout) -> TableError {

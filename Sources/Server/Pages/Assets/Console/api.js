@@ -11,10 +11,11 @@ const retrySeconds = 1;
 
 /** An answer that is not a success. */
 export class Problem extends Error {
-  /** @param {number} status @param {string} detail */
-  constructor(status, detail) {
+  /** @param {number} status @param {string} detail @param {string} [field] The one that is at fault. */
+  constructor(status, detail, field) {
     super(detail);
     this.status = status;
+    this.field = field;
   }
 }
 
@@ -59,7 +60,7 @@ export async function call(method, path, { body, signal, token } = {}) {
   const { response, json } = await send(path, { method, headers, signal, body: body instanceof Blob ? body : JSON.stringify(body) });
   signal?.throwIfAborted();
   if (response.status === 401 && !token) throw new Problem(401, "Your session has ended. Please sign in again.");
-  if (!response.ok) throw new Problem(response.status, json?.detail ?? `The node answered ${response.status}.`);
+  if (!response.ok) throw new Problem(response.status, json?.detail ?? `The node answered ${response.status}.`, json?.field);
   if (json === null && response.status !== 204) throw new Problem(0, "The node's answer was cut short.");
   return json;
 }

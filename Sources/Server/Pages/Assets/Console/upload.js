@@ -204,7 +204,7 @@ class UploadForm {
       if (unclear) this.#show(unclear, false, 1);
       if (!unclear || column) this.#say(messageOf(error), "failed");
       if (!unclear && file.name.endsWith(".xlsx") && part("sheets").hidden) part("sheet-names").hidden = false;
-      if (error.message.includes("encoding")) part("encodings").hidden = false;
+      if (error.field === "encoding") part("encodings").hidden = false;
     }
   }
 
@@ -339,6 +339,8 @@ class UploadForm {
       await this.#open(name, this.#hasBluesky);
     } catch (error) {
       this.#say(messageOf(error), "failed");
+      // The preview has seen only the beginning of a large file.
+      if (error instanceof Problem && error.field === "encoding") part("encodings").hidden = false;
     }
   }
 }
