@@ -58,6 +58,11 @@ struct EncodingTests {
         #expect(await Self.refusal(of: Array(text.utf8) + Self.bytes("e9")).hasPrefix("line 5 "))
     }
 
+    @Test("what only looks like UTF-8 is refused", arguments: ["c0af", "eda080", "f4908080", "f888808080"])
+    func lookalike(hex: String) async {
+        #expect(await Self.refusal(of: Array("handle,n\na.example,".utf8) + Self.bytes(hex)).hasPrefix("line 2 "))
+    }
+
     @Test("a byte-order mark overrules the option, which is then not advised")
     func mark() async throws {
         let file: [UInt8] = Array("\u{FEFF}handle,name\na.example,Zoë".utf8)

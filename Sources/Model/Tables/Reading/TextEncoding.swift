@@ -34,8 +34,7 @@ struct TextEncoding {
             return beginning.count < TableLimits.beginningBytes ? [] : try begin()
         }
         let (text, isValid): ([UInt8], Bool) = converter.convertWhileValid(bytes)
-        countLines(in: text)
-        guard isValid else {
+        guard countLines(in: text), isValid else {
             var error: TableError = invalidLine
             error.isAboutInvalidBytes = true
             throw error
@@ -77,11 +76,14 @@ struct TextEncoding {
             remedy: options.purpose == .dataset ? remedy : nil)
     }
 
-    private mutating func countLines(in text: [UInt8]) {
+    /// Returns `false` at a character beyond U+10FFFF in a dataset. Such bytes are invalid, but iconv lets them pass.
+    private mutating func countLines(in text: [UInt8]) -> Bool {
         for byte in text {
             if byte == .carriageReturn || byte == .lineFeed && last != .carriageReturn { line += 1 }
+            if byte > 0xF4 || last == 0xF4 && byte > 0x8F, options.purpose == .dataset { return false }
             last = byte
         }
+        return true
     }
 
     private var invalidLine: TableError {
