@@ -1,3 +1,5 @@
+import Values
+
 /// The schema of a request body. It is used both for validation and in `/openapi.json`.
 package indirect enum JSONSchema: Sendable {
     /// Any value. The handler validates it, and the schema is for the OpenAPI document only.

@@ -1,6 +1,7 @@
 import HTTPServer
 import ShardMessages
 import Tables
+import Values
 
 /// The valid and invalid rows of one part of a list of users.
 package struct ImportBatch: Sendable {

@@ -5,6 +5,7 @@ import NIOPosix
 import Node
 import TestConditions
 import Testing
+import Values
 
 @Suite("The owner of a data folder creates operators without a token", .needsRealNodes, .timeLimit(.minutes(2)))
 struct OwnerAccessTests {

@@ -2,6 +2,7 @@ import HTTPServer
 import Routes
 import Tables
 import Testing
+import Values
 
 @Suite("The rows of a JSON body are judged one by one")
 struct ImportBatchTests {

@@ -1,6 +1,7 @@
 import HTTPServer
 import SeededRandom
 import Testing
+import Values
 
 @Suite("A JSON text is read exactly")
 struct JSONParserTests {

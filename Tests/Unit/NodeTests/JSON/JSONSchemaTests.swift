@@ -1,6 +1,7 @@
 import HTTPServer
 import Routes
 import Testing
+import Values
 
 import enum API.ProblemKind
 

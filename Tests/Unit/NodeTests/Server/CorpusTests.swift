@@ -4,6 +4,7 @@ import NIOCore
 import SeededRandom
 import TestConditions
 import Testing
+import Values
 
 @Suite(
     "Bad input: no 5xx, the right problem, nothing changes, the connection is in the right state",

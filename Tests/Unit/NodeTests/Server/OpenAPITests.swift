@@ -2,6 +2,7 @@ import HTTPServer
 import Routes
 import TestConditions
 import Testing
+import Values
 
 import enum API.ProblemKind
 

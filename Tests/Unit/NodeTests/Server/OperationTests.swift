@@ -4,6 +4,7 @@ import HTTPServer
 import Routes
 import TestConditions
 import Testing
+import Values
 
 @Suite("The node follows the descriptions of its operations", .needsRealNodes, .timeLimit(.minutes(1)))
 struct OperationTests {

@@ -5,6 +5,7 @@ import ShardMessages
 import Synchronization
 import TestConditions
 import Testing
+import Values
 
 @Suite("Further fields of a result", .needsRealNodes, .timeLimit(.minutes(1)))
 struct ResultFieldTests {

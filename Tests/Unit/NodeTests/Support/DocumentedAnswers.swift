@@ -1,4 +1,5 @@
 import HTTPServer
+import Values
 
 /// Validates answers against the schemas of an OpenAPI document, as far as that document uses JSON Schema.
 struct DocumentedAnswers {

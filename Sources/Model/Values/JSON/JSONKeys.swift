@@ -41,7 +41,7 @@ struct JSONKeys {
 }
 
 /// Unescapes and compares string literals that the parser has validated.
-enum JSONText {
+package enum JSONText {
     static func decoded(_ node: JSONNode, in input: UnsafeBufferPointer<UInt8>) -> String {
         let text = UnsafeBufferPointer(rebasing: input[Int(node.start)..<Int(node.start + node.length)])
         guard node.isEscaped else { return String(decoding: text, as: UTF8.self) }
@@ -96,7 +96,7 @@ enum JSONText {
         (0..<4).reduce(0) { $0 << 4 | UInt32(hexValue(text[index + $1]) ?? 0) }
     }
 
-    static func hexValue(_ byte: UInt8) -> UInt8? {
+    package static func hexValue(_ byte: UInt8) -> UInt8? {
         switch byte {
         case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
         case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
@@ -109,5 +109,5 @@ enum JSONText {
 extension StringProtocol {
     /// Whether both strings have the same bytes. `==` sorts combining marks, which takes quadratic time for long runs
     /// of them. Compare untrusted text with this method, or first check that it is short or ASCII.
-    func isExactly(_ other: some StringProtocol) -> Bool { utf8.elementsEqual(other.utf8) }
+    package func isExactly(_ other: some StringProtocol) -> Bool { utf8.elementsEqual(other.utf8) }
 }

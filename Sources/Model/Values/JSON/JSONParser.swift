@@ -357,7 +357,7 @@ package struct JSONPath: Equatable, Sendable, CustomStringConvertible {
 
     package var isEmpty: Bool { components.isEmpty }
 
-    mutating func prepend(_ component: Component) {
+    package mutating func prepend(_ component: Component) {
         components.append(component)
     }
 

@@ -1,5 +1,4 @@
 import Coding
-import Values
 
 /// Appends JSON to a buffer, without an intermediate tree.
 ///

@@ -1,12 +1,9 @@
 import Coding
-import Cryptography
-import Foundation
 
 /// A parsed JSON text (RFC 8259): its bytes and a flat list of its values in document order.
 ///
-/// Foundation's decoder is unsuitable for untrusted input. It accepts duplicate keys, has no configurable depth limit
-/// and loses the path of an error. Here a value is a 16-byte node that points into the text.
-/// Parsing allocates one array, and strings are built on demand.
+/// Foundation's decoder accepts duplicate keys, and takes 15 times as long. Here a value is a 16-byte node that points
+/// into the text. Parsing allocates one array, and strings are built on demand.
 @usableFromInline
 package final class JSONDocument: Sendable {
     @usableFromInline let bytes: [UInt8]
@@ -61,7 +58,7 @@ package enum JSONKind: UInt8, Sendable {
 package enum JSONLimits {
     /// Maximum nesting depth, as documented in the API.
     package static let depth = 32
-    /// Offsets are 32 bits wide; bodies are limited far below by ``HTTPLimits``.
+    /// Offsets are 32 bits wide; bodies are limited far below that.
     static let bytes = Int(UInt32.max)
     /// Members of an object up to which keys are compared pairwise rather than through a set.
     static let pairwiseKeys = 16
@@ -166,8 +163,7 @@ extension JSONDocument {
     func key(at index: Int, equals key: UnsafeRawBufferPointer) -> Bool {
         let node = nodes[index]
         guard !node.isEscaped else { return escapedKey(node, equals: key) }
-        guard Int(node.length) == key.count, let start = key.baseAddress else { return false }
-        return withText(of: node) { $0.baseAddress.map { memcmp($0, start, key.count) } == 0 }
+        return Int(node.length) == key.count && withText(of: node) { $0.elementsEqual(key) }
     }
 
     /// An escape takes at most six bytes (`\u0041`). A longer key cannot match, so it is not decoded.
@@ -234,35 +230,6 @@ package struct JSONKey: Sendable {
     }
 }
 
-extension ParsedJSON {
-    /// SHA-256 of the canonical form. White space, key order, escapes and the spelling of numbers do not affect it.
-    package var canonicalDigest: [UInt8] {
-        var writer = JSONWriter()
-        write(canonicallyTo: &writer)
-        return Array(SHA256.hash(writer.bytes))
-    }
-
-    private func write(canonicallyTo writer: inout JSONWriter) {
-        switch kind {
-        case .null: writer.null()
-        case .false: writer.value(false)
-        case .true: writer.value(true)
-        case .number: writer.raw((number?.canonicalText ?? "").utf8)
-        case .string: writer.value(string ?? "")
-        case .array: writer.array { for element in elements { element.write(canonicallyTo: &$0) } }
-        case .object:
-            let sorted = members.map { (key: $0.key.text, value: $0.value) }
-                .sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
-            writer.object {
-                for member in sorted {
-                    $0.key(named: member.key)
-                    member.value.write(canonicallyTo: &$0)
-                }
-            }
-        }
-    }
-}
-
 /// A number as it was written. An integer is read from its digits, so that 64 bits survive.
 package struct JSONNumber: Equatable, Sendable {
     package let text: String
@@ -280,7 +247,7 @@ package struct JSONNumber: Equatable, Sendable {
     package var double: Double? { Double(text).flatMap { $0.isFinite ? $0 : nil } }
 
     /// One spelling for each value: `1`, `1.0`, `10e-1` are the same number in a parsed body.
-    var canonicalText: String {
+    package var canonicalText: String {
         let normal = normalized
         return normal.digits == "0" ? "0" : normal.sign + normal.digits + "e" + String(normal.exponent)
     }
