@@ -61,6 +61,14 @@ struct DatasetReadingTests {
         #expect(table.texts.map(\.last) == ["x\r\ny\rz", " \"Red\" Smith", "Kö€"])
     }
 
+    @Test("JSON in a file may have what programs and people write, and nested values become strict")
+    func lenientJSON() async throws {
+        let nested: String = "{ \"k\\u00e9\": [NaN, -Infinity, 1.50,], \"k\\u00e9\": \"a\tb\", }"
+        let table = try await Table(#"{"handle":"a","n":NaN,"i":-Infinity,"t":"\ud83d\u0041\ud83d","o":\#(nested),}"#)
+        let strict: String = #"{"k\u00e9":[null,null,1.50],"k\u00e9":"a\tb"}"#
+        #expect(table.texts == [["a", "", "-Infinity", "\u{FFFD}A\u{FFFD}", strict]])
+    }
+
     @Test("JSON keeps its types, and a new key is a new column")
     func json() async throws {
         let table = try await Table(

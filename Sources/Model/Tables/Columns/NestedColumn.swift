@@ -1,3 +1,5 @@
+import Values
+
 /// A column whose account names are nested inside JSON values, selected by a path such as `--column user.handle`.
 struct NestedColumn {
     let column: Int
@@ -57,11 +59,7 @@ struct NestedColumn {
 
     /// The members of a JSON object or array. The keys of an array's elements are their indices, from 0.
     static func members(of text: String) -> [(key: String, cell: Cell)] {
-        var text: String = text
-        return text.withUTF8 { bytes in
-            (JSONScanner.items(of: bytes, in: bytes.indices) ?? []).enumerated().map { position, item in
-                (bytes.first == .openBrace ? item.key : String(position), JSONScanner.cell(of: bytes, in: item.range))
-            }
-        }
+        guard let value = ParsedJSON.inFile(text.utf8) else { return [] }
+        return value.items.enumerated().map { (value.kind == .object ? $1.key : String($0), $1.cell) }
     }
 }

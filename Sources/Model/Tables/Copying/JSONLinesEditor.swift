@@ -1,4 +1,5 @@
 import Files
+import Values
 
 /// Adds answers to the objects of a JSON Lines file. The owner's members keep their bytes and their order.
 struct JSONLinesEditor: RowEditor {
@@ -21,7 +22,7 @@ struct JSONLinesEditor: RowEditor {
 
     func row(_ own: [UInt8], line: Int, with answers: [Cell?]) throws(TableError) -> [UInt8] {
         guard let open = own.firstIndex(of: .openBrace), let close = own.lastIndex(of: .closeBrace), open < close,
-            let items = own.withUnsafeBufferPointer({ JSONScanner.items(of: $0, in: open..<close + 1) })
+            let items = ParsedJSON.inFile(own[open...close])?.items
         else { throw TableError("line \(line) is not a JSON object; correct it") }
         var unwritten: [(key: String, cell: Cell?)] = zip(placement.columns, answers).map {
             ($0.heading ?? keys[$0.index], $1)
@@ -30,18 +31,21 @@ struct JSONLinesEditor: RowEditor {
         var position: Int = open + 1
         var bytes: [UInt8] = Array(own[...open])
         for item in items {
+            let written: ArraySlice<UInt8> = item.value.written
             // The comma before the member, its key, and the white space around them.
-            var member: [UInt8] = Array(own[position..<item.range.lowerBound])
+            var member: [UInt8] = Array(own[position..<open + written.startIndex])
             let hasComma: Bool = position > open + 1
-            position = item.range.upperBound
+            position = open + written.endIndex
             guard !removedKeys.contains(item.key) else { continue }
             if hasComma, members.isEmpty, let comma = member.firstIndex(of: .comma) { member.remove(at: comma) }
             if let place = unwritten.firstIndex(where: { $0.key == item.key }),
                 let cell = unwritten.remove(at: place).cell
             {
-                member.append(jsonValue: cell)
+                var json = JSONWriter()
+                json.value(cell)
+                member += json.bytes
             } else {
-                member += own[item.range]
+                member += written
             }
             members.append(member)
         }

@@ -32,6 +32,8 @@ struct JSONRecords {
     /// A value that waits to be read.
     private struct Value {
         var bytes: ArraySlice<UInt8>
+        /// Set for a row of a page, which was parsed with it.
+        var parsed: ParsedJSON?
         /// The line number; `nil` in a document, where rows are numbered by counting them.
         var line: Int?
         var isTooLong: Bool = false
@@ -48,8 +50,8 @@ struct JSONRecords {
     private var lines: LineSplitter = LineSplitter(limit: TableLimits.pageBytes)
     private var splitter: JSONSplitter = JSONSplitter()
     private var waiting: ArraySlice<Value> = []
-    /// The page that is being read, and the positions of its remaining rows.
-    private var page: (value: Value, rows: ArraySlice<Range<Int>>) = (Value(bytes: []), [])
+    /// The line of the page that is being read, and its remaining rows.
+    private var page: (line: Int?, rows: ArraySlice<ParsedJSON>) = (nil, [])
     private var columns: [String: Int] = [:]
     private var keyBytes: Int = 0
     private var hasEnded: Bool = false
@@ -108,9 +110,8 @@ struct JSONRecords {
 
     /// Reads one value; `false` if none is waiting.
     mutating func step() throws(TableError) -> Bool {
-        if let range = page.rows.popFirst() {
-            let bytes = page.value.bytes.dropFirst(range.lowerBound).prefix(range.count)
-            try read(Value(bytes: bytes, line: page.value.line, isElement: true), mayBePage: false)
+        if let row = page.rows.popFirst() {
+            try read(Value(bytes: row.written, parsed: row, line: page.line, isElement: true), mayBePage: false)
         } else if count == 0, waiting.count == 1, !hasEnded {
             // Wait for more input, because the first value is read differently if it is the only one in the file.
             return false
@@ -127,9 +128,8 @@ struct JSONRecords {
         let line = value.line ?? count + 1
         guard !value.isTooLong else { return try refuse(value, line: line, .lineTooLong) }
         let isObject = value.bytes.first == .openBrace
-        let items = value.bytes.withUnsafeBufferPointer { bytes -> [JSONScanner.Item]? in
-            if isObject || bytes.first == .openBracket { return JSONScanner.items(of: bytes, in: bytes.indices) }
-            return JSONScanner.isValue(bytes, in: bytes.indices) ? [.init(key: "account", range: bytes.indices)] : nil
+        let items: [JSONItem]? = (value.parsed ?? ParsedJSON.inFile(value.bytes)).map { parsed in
+            isObject || parsed.kind == .array ? parsed.items : [JSONItem(key: "account", value: parsed)]
         }
         guard let items, !items.contains(where: \.key.hasEndlessMarks) else {
             let isLong = collector.options.purpose == .users && value.bytes.count > TableLimits.lineBytes
@@ -137,11 +137,11 @@ struct JSONRecords {
             throw TableError("row \(line) is not valid JSON; correct it, or save the file again")
         }
         if isWrapped, isObject, mayBePage, items.count == 1 {
-            page = (value, [items[0].range])
+            page = (value.line, [items[0].value])
             return
         }
         if isObject, mayBePage, let rows = rows(ofPage: items, value) {
-            page = (value, rows[...])
+            page = (value.line, rows[...])
             collector.shape.kind = .json(isLines: false)
             return
         }
@@ -155,9 +155,7 @@ struct JSONRecords {
         }
         let limit = collector.options.purpose == .users ? TableLimits.lineBytes : 8 * TableLimits.rowBytes
         guard value.bytes.count <= limit else { return try refuse(value, line: line, .lineTooLong) }
-        let cells = value.bytes.withUnsafeBufferPointer { bytes in
-            items.map { JSONScanner.cell(of: bytes, in: $0.range) }
-        }
+        let cells: [Cell] = items.map(\.cell)
         // An array of arrays is a grid like a sheet, whose first row may be a header.
         if count == 0, value.isElement, value.bytes.first == .openBracket { collector.origin = .text }
         if collector.origin == .text {
@@ -207,8 +205,7 @@ struct JSONRecords {
     }
 
     /// Puts each cell into the column of its key; `nil` if a key appears twice.
-    private mutating func arrange(_ cells: [Cell], _ items: [JSONScanner.Item], line: Int) throws(TableError) -> [Cell]?
-    {
+    private mutating func arrange(_ cells: [Cell], _ items: [JSONItem], line: Int) throws(TableError) -> [Cell]? {
         // Most objects have the keys of the first one, in the same order.
         if items.count <= collector.keys.count, zip(items, collector.keys).allSatisfy({ $0.key == $1 }) { return cells }
         guard Set(items.map(\.key)).count == items.count else { return nil }
@@ -249,39 +246,33 @@ struct JSONRecords {
             Record(line: line, cells: cells, fault: InvalidRow(line: line, bytes: value.bytes, reason: reason)))
     }
 
-    /// The byte ranges of the rows in a page of an API response; `nil` if the object is itself a row.
-    private func rows(ofPage members: [JSONScanner.Item], _ value: Value) -> [Range<Int>]? {
-        value.bytes.withUnsafeBufferPointer { bytes in
-            func isNested(_ item: JSONScanner.Item) -> Bool { bytes[item.range.lowerBound] | 0x20 == .openBrace }
-            guard members.contains(where: isNested) else { return nil }
-            let hasCursor: Bool = members.contains { $0.key == "cursor" }
-            let lists: [JSONScanner.Item] =
-                members.filter { isNested($0) && Self.listKeys.contains($0.key) } + members.filter { _ in hasCursor }
-            let wanted: String = collector.options.choices.column ?? ""
-            guard
-                let list = lists.first(where: { $0.key == "data" })
-                    ?? lists.first(where: { bytes[$0.range.lowerBound] == .openBracket })
-            else { return members.allSatisfy { Self.emptyPageKeys.contains($0.key) } ? [] : nil }
-            let isRow = members.contains { member in
-                guard !isNested(member) else { return wanted.hasPrefix(member.key + ".") }
-                let meaning: Heading.Meaning = Heading(member.key).meaning
-                return meaning >= .account || meaning == .phrase || member.key == AnswerColumn.checkedAt.rawValue
-                    || meaning > .name && CellShape(JSONScanner.cell(of: bytes, in: member.range).text).isCertain
-                    || member.key == wanted
-                    || member.key == "name" && (value.isElement || shape == .lines)
-            }
-            guard !isRow else { return nil }
-            if list.key == "data" { collector.isPage = true }
-            // The API's response for a single user has an object in place of the array.
-            guard bytes[list.range.lowerBound] == .openBracket else { return [list.range] }
-            let wrapper: String? = Self.wrappers[list.key].flatMap { wanted.hasPrefix($0 + ".") ? nil : $0 }
-            return JSONScanner.items(of: bytes, in: list.range)?.map { entry in
-                guard let wrapper, let parts = JSONScanner.items(of: bytes, in: entry.range),
-                    !parts.contains(where: { Heading($0.key).meaning >= .accountID })
-                else { return entry.range }
-                return parts.first { $0.key == wrapper && bytes[$0.range.lowerBound] == .openBrace }?.range
-                    ?? entry.range
-            }
+    /// The rows in a page of an API response; `nil` if the object is itself a row.
+    private func rows(ofPage members: [JSONItem], _ value: Value) -> [ParsedJSON]? {
+        guard members.contains(where: \.isNested) else { return nil }
+        let hasCursor: Bool = members.contains { $0.key == "cursor" }
+        let lists: [JSONItem] =
+            members.filter { $0.isNested && Self.listKeys.contains($0.key) } + members.filter { _ in hasCursor }
+        let wanted: String = collector.options.choices.column ?? ""
+        guard let list = lists.first(where: { $0.key == "data" }) ?? lists.first(where: { $0.value.kind == .array })
+        else { return members.allSatisfy { Self.emptyPageKeys.contains($0.key) } ? [] : nil }
+        let isRow = members.contains { member in
+            guard !member.isNested else { return wanted.hasPrefix(member.key + ".") }
+            let meaning: Heading.Meaning = Heading(member.key).meaning
+            return meaning >= .account || meaning == .phrase || member.key == AnswerColumn.checkedAt.rawValue
+                || meaning > .name && CellShape(member.cell.text).isCertain
+                || member.key == wanted
+                || member.key == "name" && (value.isElement || shape == .lines)
+        }
+        guard !isRow else { return nil }
+        if list.key == "data" { collector.isPage = true }
+        // The API's response for a single user has an object in place of the array.
+        guard list.value.kind == .array else { return [list.value] }
+        let wrapper: String? = Self.wrappers[list.key].flatMap { wanted.hasPrefix($0 + ".") ? nil : $0 }
+        return list.value.elements.map { entry in
+            guard let wrapper else { return entry }
+            let parts: [JSONItem] = entry.items
+            guard !parts.contains(where: { Heading($0.key).meaning >= .accountID }) else { return entry }
+            return parts.first { $0.key == wrapper && $0.value.kind == .object }?.value ?? entry
         }
     }
 }

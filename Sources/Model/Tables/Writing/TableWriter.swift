@@ -143,37 +143,23 @@ extension [UInt8] {
     }
 
     mutating func append(object cells: [Cell], keys: [String]) {
-        append(.openBrace)
-        for (column, key) in keys.enumerated() {
-            if column > 0 { append(.comma) }
-            append(json: key)
-            append(UInt8(ascii: ":"))
-            append(jsonValue: column < cells.count ? cells[column] : Cell(""))
-        }
-        append(.closeBrace)
-    }
-
-    mutating func append(jsonValue cell: Cell) {
-        switch cell.kind {
-        case .text, .date: append(json: cell.text)
-        case .number, .json: self += (cell.text.isEmpty ? "null" : cell.text).utf8
-        case .flag: self += (cell.text.isEmpty ? "null" : cell.text.lowercased()).utf8
-        }
-    }
-
-    /// Appends a JSON string.
-    mutating func append(json text: String) {
-        append(.quote)
-        for byte in text.utf8 {
-            switch byte {
-            case .quote, .backslash: self += [.backslash, byte]
-            case .lineFeed: self += #"\n"#.utf8
-            case .carriageReturn: self += #"\r"#.utf8
-            case .tab: self += #"\t"#.utf8
-            case ..<UInt8.space, 0x7F: self += "\\u00\(byte < 16 ? "0" : "")\(String(byte, radix: 16))".utf8
-            default: append(byte)
+        var json = JSONWriter()
+        json.object { json in
+            for (column, key) in keys.enumerated() {
+                json.key(named: key)
+                json.value(column < cells.count ? cells[column] : Cell(""))
             }
         }
-        append(.quote)
+        self += json.bytes
+    }
+}
+
+extension JSONWriter {
+    mutating func value(_ cell: Cell) {
+        switch cell.kind {
+        case .text, .date: value(cell.text)
+        case .number, .json: raw((cell.text.isEmpty ? "null" : cell.text).utf8)
+        case .flag: raw((cell.text.isEmpty ? "null" : cell.text.lowercased()).utf8)
+        }
     }
 }

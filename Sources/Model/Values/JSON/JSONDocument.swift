@@ -11,10 +11,13 @@ package final class JSONDocument: Sendable {
 
     /// Parses a whole text in linear time.
     ///
+    /// - Parameter isLenient: accepts what programs and people write into files: `NaN` and `Infinity`, which count as
+    ///   `null`, a comma before a closing bracket, a duplicate key, any bytes in a string, half of a surrogate pair,
+    ///   control characters as white space, and deeper nesting.
     /// - Throws: ``JSONSyntaxError`` for the first error: bad syntax, a duplicate key, invalid UTF-8, an unpaired
     ///   surrogate, nesting beyond ``JSONLimits/depth``, or trailing bytes.
-    package init(parsing bytes: [UInt8]) throws(JSONSyntaxError) {
-        self.nodes = try JSONParser.parse(bytes)
+    package init(parsing bytes: [UInt8], isLenient: Bool = false) throws(JSONSyntaxError) {
+        self.nodes = try JSONParser.parse(bytes, isLenient: isLenient)
         self.bytes = bytes
     }
 
@@ -58,6 +61,7 @@ package enum JSONKind: UInt8, Sendable {
 package enum JSONLimits {
     /// Maximum nesting depth, as documented in the API.
     package static let depth = 32
+    static let lenientDepth: Int = 65
     /// Offsets are 32 bits wide; bodies are limited far below that.
     static let bytes = Int(UInt32.max)
     /// Members of an object up to which keys are compared pairwise rather than through a set.
@@ -286,6 +290,30 @@ extension ParsedJSON {
         switch node.kind {
         case .array, .object: return bracketed(document.bytes[start...].prefix(limit))
         case .null, .false, .true, .number, .string: return document.bytes[start..<start + Int(node.length)]
+        }
+    }
+
+    /// The source text, with the quotation marks of a string. Its indices are those of the parsed bytes.
+    package var written: ArraySlice<UInt8> {
+        let text: ArraySlice<UInt8> = text(upTo: .max)
+        return node.kind == .string ? document.bytes[(text.startIndex - 1)...text.endIndex] : text
+    }
+
+    /// Writes the value as strict JSON on one line. Strings and numbers keep their spelling where that is valid.
+    package func write(to json: inout JSONWriter) {
+        switch node.kind {
+        case .null: json.null()
+        case .string where written.contains(where: { $0 < 0x20 }): json.value(string ?? "")
+        case .string, .number, .false, .true: json.raw(written)
+        case .array: json.array { for element in elements { element.write(to: &$0) } }
+        case .object:
+            json.object { json in
+                for (key, value) in members {
+                    ParsedJSON(document: document, index: key.index).write(to: &json)
+                    json.endKey()
+                    value.write(to: &json)
+                }
+            }
         }
     }
 

@@ -4,7 +4,7 @@
 /// linear, and Swift's seeded hashing keeps a sender from choosing keys that collide.
 struct JSONKeys {
     private let object: Int
-    private(set) var count = 0
+    private var count = 0
     private var set: Set<String> = []
 
     init(object: Int) {
@@ -81,15 +81,19 @@ package enum JSONText {
             case UInt8(ascii: "u"):
                 var code = unit(text, at: index)
                 index += 4
-                if (0xD800...0xDBFF).contains(code) {
+                if (0xD800...0xDBFF).contains(code), isTrailingSurrogate(text, at: index) {
                     code = 0x10000 + (code - 0xD800) << 10 + (unit(text, at: index + 2) - 0xDC00)
                     index += 6
                 }
-                if let scalar = Unicode.Scalar(code) { bytes.append(contentsOf: UTF8.encode(scalar) ?? .init()) }
+                bytes.append(contentsOf: UTF8.encode(Unicode.Scalar(code) ?? "\u{FFFD}") ?? .init())
             default: bytes.append(escape)
             }
         }
         return bytes
+    }
+
+    private static func isTrailingSurrogate(_ text: UnsafeBufferPointer<UInt8>, at index: Int) -> Bool {
+        text[index...].starts(with: #"\u"#.utf8) && (0xDC00...0xDFFF).contains(unit(text, at: index + 2))
     }
 
     private static func unit(_ text: UnsafeBufferPointer<UInt8>, at index: Int) -> UInt32 {

@@ -6,19 +6,21 @@ struct JSONParser {
     private let nodes: UnsafeMutableBufferPointer<JSONNode>
     private var count = 0
     private var depth = 0
+    private let isLenient: Bool
 
-    private init(input: UnsafeBufferPointer<UInt8>, nodes: UnsafeMutableBufferPointer<JSONNode>) {
-        (self.input, self.nodes) = (input, nodes)
+    private init(input: UnsafeBufferPointer<UInt8>, nodes: UnsafeMutableBufferPointer<JSONNode>, isLenient: Bool) {
+        (self.input, self.nodes, self.isLenient) = (input, nodes, isLenient)
     }
 
-    static func parse(_ bytes: [UInt8]) throws(JSONSyntaxError) -> [JSONNode] {
+    static func parse(_ bytes: [UInt8], isLenient: Bool) throws(JSONSyntaxError) -> [JSONNode] {
         guard bytes.count <= JSONLimits.bytes else { throw JSONSyntaxError(reason: .tooLong, offset: JSONLimits.bytes) }
         var failure: JSONSyntaxError?
         // A value takes two bytes with its separator or closing bracket, unless it is still open. Pages that are not
         // used cost no memory.
-        let nodes = [JSONNode](unsafeUninitializedCapacity: bytes.count / 2 + JSONLimits.depth + 1) { nodes, count in
+        let room: Int = bytes.count / 2 + JSONLimits.lenientDepth + 1
+        let nodes = [JSONNode](unsafeUninitializedCapacity: room) { nodes, count in
             bytes.withUnsafeBufferPointer { input in
-                var parser = JSONParser(input: input, nodes: nodes)
+                var parser = JSONParser(input: input, nodes: nodes, isLenient: isLenient)
                 do throws(JSONSyntaxError) { try parser.text() } catch { failure = error }
                 count = parser.count
             }
@@ -41,6 +43,10 @@ struct JSONParser {
             try string()
         case UInt8(ascii: "{"): try nested { (parser) throws(JSONSyntaxError) in try parser.object() }
         case UInt8(ascii: "["): try nested { (parser) throws(JSONSyntaxError) in try parser.array() }
+        case UInt8(ascii: "N") where isLenient: try literal("NaN", .null)
+        case UInt8(ascii: "I") where isLenient: try literal("Infinity", .null)
+        case UInt8(ascii: "-") where isLenient && input[position...].starts(with: "-I".utf8):
+            try literal("-Infinity", .null)
         case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): try number()
         case UInt8(ascii: "t"): try literal("true", .true)
         case UInt8(ascii: "f"): try literal("false", .false)
@@ -52,7 +58,7 @@ struct JSONParser {
     private mutating func nested(
         _ body: (inout JSONParser) throws(JSONSyntaxError) -> Void
     ) throws(JSONSyntaxError) {
-        guard depth < JSONLimits.depth else { throw failure(.tooDeep) }
+        guard depth < (isLenient ? JSONLimits.lenientDepth : JSONLimits.depth) else { throw failure(.tooDeep) }
         depth += 1
         position += 1
         skipWhitespace()
@@ -63,44 +69,29 @@ struct JSONParser {
     private mutating func array() throws(JSONSyntaxError) {
         let index = open(.array)
         var elements = 0
-        if try peek() == UInt8(ascii: "]") {
-            position += 1
-            return close(index, count: 0)
-        }
-        while true {
+        while try !skipClosing(UInt8(ascii: "]"), after: elements) {
             do throws(JSONSyntaxError) {
                 try value()
             } catch {
                 throw error.within(.index(elements))
             }
             elements += 1
-            skipWhitespace()
-            switch try peek() {
-            case UInt8(ascii: ","):
-                position += 1
-                skipWhitespace()
-            case UInt8(ascii: "]"):
-                position += 1
-                return close(index, count: elements)
-            default: throw failure(.unexpectedByte)
-            }
+            guard try skipComma(orClosing: UInt8(ascii: "]")) else { break }
         }
+        close(index, count: elements)
     }
 
     private mutating func object() throws(JSONSyntaxError) {
         let index = open(.object)
         var keys = JSONKeys(object: index)
-        if try peek() == UInt8(ascii: "}") {
-            position += 1
-            return close(index, count: 0)
-        }
-        while true {
+        var members: Int = 0
+        while try !skipClosing(UInt8(ascii: "}"), after: members) {
             guard try peek() == UInt8(ascii: "\"") else { throw failure(.unexpectedByte) }
             let keyOffset = position
             position += 1
             let key = count
             try string()
-            guard keys.insert(key, nodes: UnsafeBufferPointer(nodes), input: input) else {
+            guard isLenient || keys.insert(key, nodes: UnsafeBufferPointer(nodes), input: input) else {
                 throw JSONSyntaxError(reason: .duplicateKey, offset: keyOffset).within(.key(keyText(key)))
             }
             skipWhitespace()
@@ -112,17 +103,30 @@ struct JSONParser {
             } catch {
                 throw error.within(.key(keyText(key)))
             }
-            skipWhitespace()
-            switch try peek() {
-            case UInt8(ascii: ","):
-                position += 1
-                skipWhitespace()
-            case UInt8(ascii: "}"):
-                position += 1
-                return close(index, count: keys.count)
-            default: throw failure(.unexpectedByte)
-            }
+            members += 1
+            guard try skipComma(orClosing: UInt8(ascii: "}")) else { break }
         }
+        close(index, count: members)
+    }
+
+    /// Skips a closing bracket that stands in place of an item: of the first one, or in a lenient text of any.
+    @inline(__always)
+    private mutating func skipClosing(_ bracket: UInt8, after items: Int) throws(JSONSyntaxError) -> Bool {
+        guard items == 0 || isLenient, try peek() == bracket else { return false }
+        position += 1
+        return true
+    }
+
+    /// Skips what follows an item. Returns `false` if that is the closing bracket.
+    @inline(__always)
+    private mutating func skipComma(orClosing bracket: UInt8) throws(JSONSyntaxError) -> Bool {
+        skipWhitespace()
+        let byte: UInt8 = try peek()
+        guard byte == UInt8(ascii: ",") || byte == bracket else { throw failure(.unexpectedByte) }
+        position += 1
+        guard byte != bracket else { return false }
+        skipWhitespace()
+        return true
     }
 
     private mutating func open(_ kind: JSONKind) -> Int {
@@ -156,6 +160,7 @@ extension JSONParser {
         while position < input.count, input[position] <= 0x20 {
             switch input[position] {
             case 0x20, 0x0A, 0x0D, 0x09: position += 1
+            case _ where isLenient: position += 1
             default: return
             }
         }
@@ -227,8 +232,8 @@ extension JSONParser {
                 isEscaped = true
                 position += 1
                 try escape()
-            case 0..<0x20: throw failure(.controlCharacter)
-            case 0x80...: try multibyte(byte)
+            case 0..<0x20 where !isLenient: throw failure(.controlCharacter)
+            case 0x80...0xFF where !isLenient: try multibyte(byte)
             default: position += 1
             }
         }
@@ -265,6 +270,7 @@ extension JSONParser {
         case UInt8(ascii: "u"):
             position += 1
             let unit = try hexUnit()
+            if isLenient { return }
             if (0xDC00...0xDFFF).contains(unit) { throw failure(.unpairedSurrogate) }
             guard (0xD800...0xDBFF).contains(unit) else { return }
             guard position + 1 < input.count, input[position] == UInt8(ascii: "\\"),

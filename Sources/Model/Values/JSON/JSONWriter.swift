@@ -45,6 +45,11 @@ package struct JSONWriter: ~Copyable {
     package mutating func key(named name: String) {
         comma()
         quoted(name)
+        endKey()
+    }
+
+    /// Makes a key of the string that was written last.
+    mutating func endKey() {
         output.byte(UInt8(ascii: ":"))
         needsComma = false
     }
@@ -93,6 +98,7 @@ package struct JSONWriter: ~Copyable {
     }
 
     /// Appends already encoded JSON.
+    @inlinable
     package mutating func raw(_ json: some Collection<UInt8>) {
         comma()
         output.raw(json)
