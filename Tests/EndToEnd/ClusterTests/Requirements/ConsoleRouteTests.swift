@@ -85,7 +85,7 @@ struct ConsoleRouteTests {
             }
             let refused: Answer = try await preview(endingIn: [0xE9, 0x0A])
             #expect(refused.status == 422)
-            #expect(try refused.json["field"] == "encoding")
+            #expect(refused.json["field"] == "encoding")
             #expect(try await preview(endingIn: [0xC3]).status == 200)
         }
     }
