@@ -112,14 +112,14 @@ package struct JSONWriter: ~Copyable {
     }
 
     @inlinable
-    mutating func open(_ bracket: UInt8) {
+    package mutating func open(_ bracket: UInt8) {
         comma()
         output.byte(bracket)
         needsComma = false
     }
 
     @inlinable
-    mutating func close(_ bracket: UInt8) {
+    package mutating func close(_ bracket: UInt8) {
         output.byte(bracket)
         needsComma = true
     }
