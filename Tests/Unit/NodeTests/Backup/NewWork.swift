@@ -1,5 +1,6 @@
 import HTTPServer
 import Testing
+import Values
 
 extension FolderNode {
     /// Adds a dataset, has all waiting users checked, and audits both. It shows what a restore or a recovery has left wrong.
