@@ -87,14 +87,14 @@ let server: [Target] = layer("Server", [
 /// The client library and the command line.
 // swift-format-ignore
 let client: [Target] = layer("Client", [
-    module("CheckClient", imports: ["API", "Cryptography", "Invariants", "SeededRandom", "Values", "AsyncHTTPClient",
-        "NIOCore", "NIOHTTP1", "NIOHTTPCompression", "NIOPosix", "NIOSSL"]),
+    module("CheckClient", imports: ["API", "Cryptography", "Files", "Invariants", "SeededRandom", "Values",
+        "AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOHTTPCompression", "NIOPosix", "NIOSSL"]),
     // It has what a command does for each row or byte, because the commands themselves are not optimised.
     module("CommandIO", imports: ["CheckClient", "Files", "Tables", "Values", "Logging"]),
     module("LocalCheck", imports: ["AnswerRules", "CheckClient", "Coding", "CommandIO", "Cryptography", "Datasets",
         "Files", "Node", "Routes", "ShardMessages", "ShardStore", "Tables", "Values", "Logging"]),
     // It starts programs and waits for them.
-    module("LocalCluster").neverOptimised(),
+    module("LocalCluster", imports: ["Files"]).neverOptimised(),
     // It parses options and prints. Work for each row or byte belongs in the modules before it.
     program("dmcheck", imports: ["AnswerRules", "CheckClient", "CommandIO", "Cryptography", "Datasets", "Files",
         "HTTPServer", "LocalCheck", "LocalCluster", "Node", "Pages", "Routes", "ShardMessages", "Tables", "Values",

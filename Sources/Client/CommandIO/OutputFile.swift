@@ -85,7 +85,7 @@ package struct OutputFile: Sendable {
         try file.sync()
         let isEdited: Bool = FileState(at: path).map { $0 != found || !wasOpen && spreadsheetLock != nil } ?? false
         let beside: String? = isEdited ? Self.freePath(beside: path) : nil
-        guard rename(part, beside ?? target.path) == 0 else { throw CommandFailure.writing(beside ?? path, errno) }
+        try OpenFile<CommandFailure>.move(part, to: beside ?? target.path, shownAs: beside ?? path)
         guard let beside else { return result }
         throw CommandFailure(
             "\(path) was edited or opened while the command ran, so it stays as it is, and the output is in \(beside); "

@@ -1,3 +1,4 @@
+import Files
 import Foundation
 import Synchronization
 
@@ -88,10 +89,10 @@ package enum Files {
     /// Replaces a file. Readers see the old contents or the new ones.
     package static func write(_ lines: [String], to path: String, isSecret: Bool = false) throws {
         let text = lines.map { $0.hasSuffix("\n") ? $0 : $0 + "\n" }.joined()
-        let draft = "\(path).\(getpid())"
-        let file = open(draft, O_WRONLY | O_CREAT | O_TRUNC, isSecret ? 0o600 : 0o666)
-        defer { close(file) }
-        guard file >= 0, Foundation.write(file, text, text.utf8.count) == text.utf8.count, rename(draft, path) == 0
-        else { throw LocalFailure("cannot write \(path): \(String(cString: strerror(errno)))") }
+        do {
+            try OpenFile<DiskError>.replace(path, with: Array(text.utf8), mode: isSecret ? 0o600 : 0o666)
+        } catch {
+            throw LocalFailure("cannot write \(error)")
+        }
     }
 }

@@ -4,17 +4,6 @@ import Foundation
 import NIOCore
 import NIOPosix
 
-/// A failed file operation.
-struct DiskError: FileFailure, CustomStringConvertible {
-    let path: String
-    let code: Int32
-
-    static func reading(_ path: String, _ code: Int32) -> Self { Self(path: path, code: code) }
-    static func writing(_ path: String, _ code: Int32) -> Self { Self(path: path, code: code) }
-
-    var description: String { "\(path): \(String(cString: strerror(code)))" }
-}
-
 /// An open file whose blocking calls run on NIO's thread pool, not on an event loop.
 package struct DiskFile: Sendable {
     private let file: OpenFile<DiskError>

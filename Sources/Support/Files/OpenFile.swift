@@ -13,6 +13,17 @@ package protocol FileFailure: Error {
     static func writing(_ path: String, _ code: Int32) -> Self
 }
 
+/// A failed file operation, for callers that word their own message.
+package struct DiskError: FileFailure, CustomStringConvertible {
+    private let path: String
+    package let code: Int32
+
+    package static func reading(_ path: String, _ code: Int32) -> Self { Self(path: path, code: code) }
+    package static func writing(_ path: String, _ code: Int32) -> Self { Self(path: path, code: code) }
+
+    package var description: String { "\(path): \(String(cString: strerror(code)))" }
+}
+
 /// An open file with blocking calls, which any thread may make. It is closed with its last reference.
 ///
 /// The calls are those of swift-system, which repeats one that a signal interrupts. This adds the name of the file to
@@ -128,9 +139,27 @@ package final class OpenFile<Failure: FileFailure>: Sendable {
     }
 
     /// Renames a file, and syncs its folder to make the new name durable.
-    package static func move(_ path: String, to target: String) throws(Failure) {
-        guard rename(path, target) == 0 else { throw .writing(target, errno) }
-        try reading(folder(of: target)).sync()
+    package static func move(_ path: String, to target: String, shownAs name: String? = nil) throws(Failure) {
+        guard rename(path, target) == 0 else { throw .writing(name ?? target, errno) }
+        // Users also write into folders that they may not read, and to shares that cannot sync a folder.
+        guard access(folder(of: target), R_OK) == 0 else { return }
+        let parent: OpenFile = try reading(folder(of: target))
+        defer { withExtendedLifetime(parent) {} }
+        guard fsync(parent.number) == 0 || errno == EINVAL else { throw .writing(parent.path, errno) }
+    }
+
+    /// Replaces a file, or a link in its place. Readers find the old contents or the new ones, also after a power cut.
+    ///
+    /// - Parameter draft: where the bytes are written first. The default lets several processes replace one file.
+    package static func replace(_ path: String, with bytes: [UInt8], mode: UInt16 = 0o600, draft: String? = nil)
+        throws(Failure)
+    {
+        let draft: String = draft ?? "\(path).\(String(UInt64.random(in: .min ... .max), radix: 36)).new"
+        let file: OpenFile = try creating(draft, mode: mode, shownAs: path)
+        defer { unlink(draft) }
+        try file.write(bytes)
+        try file.sync()
+        try move(draft, to: path)
     }
 
     package static func folder(of path: String) -> String {

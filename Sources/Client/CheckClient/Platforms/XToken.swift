@@ -1,3 +1,4 @@
+import Files
 import Foundation
 
 /// A user's OAuth 2.0 token for X, with what is needed to refresh it.
@@ -92,25 +93,20 @@ package struct XTokenFile: Sendable {
 
     /// Replaces the file. Only its owner can read it.
     package func write(_ token: XToken) throws(PlatformFailure) {
-        let draft = "\(target).\(UUID().uuidString).new"
-        let descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw writeFailure }
-        defer {
-            close(descriptor)
-            unlink(draft)
+        do {
+            try OpenFile<DiskError>.replace(target, with: JSONCoding.encode(token) + [UInt8(ascii: "\n")])
+        } catch {
+            throw writeFailure((error as? DiskError)?.code ?? EINVAL)
         }
-        guard let bytes = try? JSONCoding.encode(token) + [UInt8(ascii: "\n")],
-            pwrite(descriptor, bytes, bytes.count, 0) == bytes.count, fsync(descriptor) == 0, rename(draft, target) == 0
-        else { throw writeFailure }
     }
 
     /// Returns the successor of `stale`: from the file if another process has refreshed it, else from X.
     func refresh(_ stale: XToken, at api: any PlatformAPI, now: Date) async throws(PlatformFailure) -> XToken {
         let lock = open(target + ".lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-        guard lock >= 0 else { throw writeFailure }
+        guard lock >= 0 else { throw writeFailure(errno) }
         defer { close(lock) }
         guard flock(lock, LOCK_EX | LOCK_NB) == 0 else {
-            throw errno == EWOULDBLOCK ? .wait(seconds: 1) : writeFailure
+            throw errno == EWOULDBLOCK ? .wait(seconds: 1) : writeFailure(errno)
         }
         defer { _ = flock(lock, LOCK_UN) }
         let stored = try read()
@@ -127,8 +123,8 @@ package struct XTokenFile: Sendable {
         return fresh
     }
 
-    private var writeFailure: PlatformFailure {
-        let reason = String(cString: strerror(errno))
+    private func writeFailure(_ code: Int32) -> PlatformFailure {
+        let reason = String(cString: strerror(code))
         return .permanent("cannot write the token file \(path) (\(reason)); keep it in a folder that can be written")
     }
 }

@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import Cryptography
+import Files
 import Foundation
 import NIOCore
 import NIOHTTP1
@@ -188,12 +189,12 @@ package struct AuthorityUpdate: Sendable {
     /// Stores the pinned members. If that fails, an operator must distribute the next authority.
     private func remember(_ members: [MemberKey]) {
         guard members != remembered(), let contents = try? JSONCoding.encode(members) else { return }
-        try? Data(contents).write(to: URL(fileURLWithPath: membersFile), options: .atomic)
+        try? OpenFile<DiskError>.replace(membersFile, with: contents, mode: 0o666)
     }
 
     private func write(_ certificate: String, to path: String) throws(ClientError) {
         do {
-            try Data(certificate.utf8).write(to: URL(fileURLWithPath: path), options: .atomic)
+            try OpenFile<DiskError>.replace(path, with: Array(certificate.utf8), mode: 0o666)
         } catch {
             throw .badInput("the cluster has a new authority, and its certificate cannot be written to \(path)")
         }

@@ -1,4 +1,5 @@
 import Cryptography
+import Files
 import Foundation
 
 import enum Values.CommonLimits
@@ -123,7 +124,7 @@ package struct InviteLink: Hashable, Sendable {
             }
             do {
                 // Only the verified certificate is written. The answer may hold others.
-                try Data(certificate.pem.utf8).write(to: URL(fileURLWithPath: file), options: .atomic)
+                try OpenFile<DiskError>.replace(file, with: Array(certificate.pem.utf8), mode: 0o666)
                 return nil
             } catch {
                 throw .badInput("cannot write \(file); check that its folder exists and has space")

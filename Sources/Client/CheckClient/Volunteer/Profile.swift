@@ -1,4 +1,5 @@
 import Cryptography
+import Files
 import Foundation
 
 import enum Values.CommonLimits
@@ -94,14 +95,10 @@ extension Profile {
         let draft = "\(path).\(ProcessInfo.processInfo.processIdentifier).new"
         defer { try? files.removeItem(atPath: draft) }
         do {
-            let contents = Data(try JSONCoding.encode(self) + Array("\n".utf8))
             // The file is private from the start, because some folders refuse a later change of its mode.
-            unlink(draft)
-            let descriptor = Foundation.open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-            guard descriptor >= 0 else { throw CocoaError(.fileWriteUnknown) }
-            let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
-            try file.write(contentsOf: contents)
-            try file.synchronize()
+            let file: OpenFile<DiskError> = try .creating(draft)
+            try file.write(JSONCoding.encode(self) + Array("\n".utf8))
+            try file.sync()
             // Linking is atomic and fails if the file exists. The losing process then uses the winner's file.
             try files.linkItem(atPath: draft, toPath: path)
         } catch {

@@ -9,19 +9,10 @@ enum PrivateFile {
     /// Sets the umask so that all new files, including SQLite's, are accessible only to their owner.
     static func makePrivateByDefault() { umask(0o077) }
 
-    /// Replaces `path` atomically: writes and syncs a temporary file, renames it, and syncs the folder.
+    /// Replaces `path`. The draft has a fixed name, so that crashes do not leave more and more of them.
     static func write(_ bytes: some Sequence<UInt8>, to path: String) throws(StartError) {
-        let temporary = path + ".new"
-        let file = try OpenFile<StartError>.creating(temporary, shownAs: path)
-        do {
-            try file.write(Array(bytes))
-        } catch {
-            remove(temporary)
-            throw error
-        }
-        makePrivate(temporary)
-        try file.sync()
-        try OpenFile<StartError>.move(temporary, to: path)
+        try OpenFile<StartError>.replace(path, with: Array(bytes), draft: path + ".new")
+        makePrivate(path)
     }
 
     /// The file's bytes; `nil` when there is no such file.
