@@ -1,12 +1,5 @@
 import Files
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#elseif canImport(Darwin)
-    import Darwin
-#endif
+import Foundation
 
 /// File operations that do not go through SQLite.
 enum Disk {
@@ -55,21 +48,13 @@ enum Disk {
 
     /// Returns the sorted names in a folder, or none if it does not exist.
     static func names(in folder: String) throws(StoreError) -> [String] {
-        guard let stream = opendir(folder) else {
-            if errno == ENOENT { return [] }
-            throw failure(folder)
+        do {
+            return try FileManager.default.contentsOfDirectory(atPath: folder).sorted()
+        } catch {
+            let code: Int32 = ((error as? CocoaError)?.underlying as? POSIXError)?.code.rawValue ?? EIO
+            guard code == ENOENT else { throw .writing(folder, code) }
+            return []
         }
-        defer { closedir(stream) }
-        guard let nameOffset = MemoryLayout<dirent>.offset(of: \.d_name) else {
-            preconditionFailure("a C structure stores its fields")
-        }
-        var names: [String] = []
-        while let entry = readdir(stream) {
-            // An entry ends with its name. A copy of the whole field could read beyond the stream's buffer.
-            let name = UnsafeRawPointer(entry) + nameOffset
-            names.append(String(cString: name.assumingMemoryBound(to: UInt8.self)))
-        }
-        return names.filter { $0 != "." && $0 != ".." }.sorted()
     }
 
     /// Converts the current `errno` to an error about `path`.

@@ -28,6 +28,7 @@ enum PrivateFile {
     /// Creates a private folder and its parents. An existing folder is made private if permitted. Otherwise write
     /// access is enough: a mounted volume may have another owner and be writable by its group.
     static func makeFolder(_ path: String) throws(StartError) {
+        // `FileManager` sets the mode only afterwards, which some file systems refuse.
         var partial = path.hasPrefix("/") ? "/" : ""
         for part in path.split(separator: "/") {
             partial += (partial.isEmpty || partial.hasSuffix("/") ? "" : "/") + part
