@@ -41,8 +41,6 @@ package enum Limits {
     package static let restartSeconds: Double = 45
     /// Base URLs of one client: a cluster has tens of nodes at most.
     package static let nodes = 64
-    /// Bytes of one piece of a streamed body.
-    package static let pieceBytes = 64 << 10
 
     /// The length of the platform's rate limit window.
     package static let windowSeconds = Double(CommonLimits.lookupWindowSeconds)

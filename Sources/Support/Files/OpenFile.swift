@@ -103,8 +103,10 @@ package final class OpenFile<Failure: FileFailure>: Sendable {
 
     /// Reads `count` bytes; fewer only at the end of the file.
     ///
-    /// - Parameter offset: where to read without moving the file position; by default at that position.
-    package func read(_ count: Int, at offset: Int? = nil) throws(Failure) -> [UInt8] {
+    /// - Parameters:
+    ///   - offset: where to read without moving the file position; by default at that position.
+    ///   - isPartEnough: whether to return what a pipe holds, without waiting for the rest.
+    package func read(_ count: Int, at offset: Int? = nil, isPartEnough: Bool = false) throws(Failure) -> [UInt8] {
         try Self.attempt(Failure.reading, path) {
             try [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
                 while filled < count {
@@ -113,8 +115,8 @@ package final class OpenFile<Failure: FileFailure>: Sendable {
                     let got: Int =
                         try offset.map { try descriptor.read(fromAbsoluteOffset: Int64($0 + filled), into: free) }
                         ?? descriptor.read(into: free)
-                    if got == 0 { break }
                     filled += got
+                    if got == 0 || isPartEnough { break }
                 }
             }
         }

@@ -92,8 +92,8 @@ struct TableUpdate {
 
     /// The sheet of a workbook that has the answers; `nil` if that is the usual one, or if there is none.
     private static func sheetWithAnswers(_ source: SourceOptions) async throws -> String? {
-        let isArchive: Bool = try FileChunks(at: source.file).next()?.starts(with: "PK".utf8) == true
-        guard isArchive else { return nil }
+        var chunks: FileChunks = try FileChunks(at: source.file)
+        guard try await chunks.next()?.starts(with: "PK".utf8) == true else { return nil }
         /// Ends the reading after its first rows.
         struct Beginning: Error { let layout: TableLayout }
         var options = ReadingOptions(purpose: .dataset, choices: source.choices, scratchFolder: try KeptWork.parent())
