@@ -102,7 +102,7 @@ package final class PlatformConnection: PlatformAPI {
 
     /// The cause and the remedy of a failure to connect.
     private func explanation(of error: any Error) -> String {
-        if String(describing: error).contains("CERTIFICATE_VERIFY_FAILED") {
+        if error.isUnverifiedCertificate {
             return "its certificate is signed by an unknown authority, or has expired; \(authorities.remedy)"
         }
         if error is NIOSSLExtraError {

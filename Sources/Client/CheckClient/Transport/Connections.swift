@@ -1,6 +1,8 @@
 import AsyncHTTPClient
 import Foundation
 import NIOCore
+import NIOPosix
+import NIOSSL
 import Synchronization
 
 /// The connections to one host. If one of them goes silent, later requests use none of them.
@@ -95,25 +97,42 @@ enum NetworkFault {
     case closed
 
     init?(_ error: any Error) {
-        // An answer is no fault of the network, whatever it says.
-        guard !(error is AttemptError) else { return nil }
-        let text: String = String(describing: error)
-        if error is DeadlineExceeded || Self.wordsOfSilence.contains(where: { text.contains($0) }) {
-            self = .silence
-        } else if Self.wordsOfClosing.contains(where: { text.contains($0) }) {
-            self = .closed
-        } else {
-            return nil
+        let codes: Set<Int32> = error.socketErrorCodes
+        switch error {
+        case is DeadlineExceeded: self = .silence
+        case let error as HTTPClientError where Self.timeouts.contains(error): self = .silence
+        case _ where !codes.isDisjoint(with: [ETIMEDOUT, EHOSTUNREACH, ENETUNREACH]): self = .silence
+        case let error as HTTPClientError where error == .remoteConnectionClosed: self = .closed
+        case let error as NIOSSLError where error == .uncleanShutdown || error == .closedInHandshake: self = .closed
+        case _ where !codes.isDisjoint(with: [ECONNRESET, EPIPE]): self = .closed
+        default: return nil
         }
     }
 
-    // The libraries wrap the same cause in many types, some of them private.
-    private static let wordsOfSilence: [String] = [
-        "deadlineExceeded", "Timeout", "timed out", "No route to host", "Network is unreachable",
+    private static let timeouts: [HTTPClientError] = [
+        .deadlineExceeded, .connectTimeout, .readTimeout, .writeTimeout, .tlsHandshakeTimeout,
+        .httpProxyHandshakeTimeout, .socksHandshakeTimeout, .getConnectionFromPoolTimeout,
     ]
-    private static let wordsOfClosing: [String] = [
-        "remoteConnectionClosed", "EOF during", "uncleanShutdown", "reset by peer", "Broken pipe",
-    ]
+}
+
+extension NIOSSLError {
+    static let closedInHandshake: NIOSSLError = .handshakeFailed(.sslError([.eofDuringHandshake]))
+}
+
+extension Error {
+    /// The values of `errno`: one for each address of the host that was tried.
+    var socketErrorCodes: Set<Int32> {
+        let causes: [any Error] = (self as? NIOConnectionError)?.connectionErrors.map(\.error) ?? [self]
+        return Set(causes.compactMap { ($0 as? IOError)?.errnoCode })
+    }
+
+    /// Whether TLS has failed for a reason with these words. NIOSSL gives BoringSSL's reasons only as text.
+    func hasTLSReason(_ words: String) -> Bool {
+        (self is NIOSSLError || self is BoringSSLError) && String(describing: self).contains(words)
+    }
+
+    /// Whether a certificate has an unknown authority, or is not valid by this machine's clock.
+    var isUnverifiedCertificate: Bool { hasTLSReason("CERTIFICATE_VERIFY_FAILED") }
 }
 
 extension HTTPClient.Configuration {

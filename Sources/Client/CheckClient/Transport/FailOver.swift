@@ -2,6 +2,7 @@ import AsyncHTTPClient
 import Foundation
 import NIOCore
 import NIOHTTP1
+import NIOPosix
 import NIOSSL
 
 /// The retry policy of one call: which node to try next, and when. It does no I/O.
@@ -108,7 +109,7 @@ package struct AttemptError: Error {
         let reason = "\(place): \(Self.reason(error))"
         if error is CancellationError {
             self.init(failure: nil, error: .cancelled)
-        } else if String(describing: error).contains("WRONG_VERSION_NUMBER") {
+        } else if error.hasTLSReason("WRONG_VERSION_NUMBER") {
             // The server does not speak TLS, so retrying cannot help.
             self.init(failure: .untrusted, error: .badInput("\(node) does not speak TLS; write \(node.inOtherScheme)"))
         } else if node.description.hasPrefix("http://"), proxy == nil, NetworkFault(error) == .closed {
@@ -118,7 +119,7 @@ package struct AttemptError: Error {
         } else if error is NIOTooManyBytesError {
             self.init(failure: nil, error: .malformedAnswer("\(node) sent an answer that is too large"))
         } else if Self.isAboutCertificate(error) {
-            let distrust = Distrust(cause: Self.isUnverified(error) ? .unverified : .other, observation: reason)
+            let distrust = Distrust(cause: error.isUnverifiedCertificate ? .unverified : .other, observation: reason)
             self.init(failure: .untrusted, error: distrust.error)
             self.distrust = distrust
         } else {
@@ -131,7 +132,7 @@ package struct AttemptError: Error {
     /// TLS also fails if the connection breaks, as it does behind a balancer whose node is down.
     private static func isAboutCertificate(_ error: any Error) -> Bool {
         guard let failure = error as? NIOSSLError else { return error is NIOSSLExtraError }
-        if case .handshakeFailed = failure { return String(describing: failure).contains("CERTIFICATE") }
+        if case .handshakeFailed = failure { return failure.hasTLSReason("CERTIFICATE") }
         return NetworkFault(error) == nil
     }
 
@@ -171,28 +172,26 @@ package struct AttemptError: Error {
         [408, 429, 502, 503, 504].contains(status) || (520...530).contains(status)
     }
 
-    /// The TLS library gives its reasons only as text.
-    private static func isUnverified(_ error: any Error) -> Bool {
-        String(describing: error).contains("CERTIFICATE_VERIFY_FAILED")
-    }
-
     /// A short description of a network error.
     package static func reason(_ error: any Error) -> String {
-        let text = String(describing: error)
-        if isUnverified(error) { return "it is signed by another authority" }
-        if text.contains("CERTIFICATE_REQUIRED") { return "that is the node's peer port (--peer), not its HTTP port" }
-        if text.contains("failedToValidateHostname") { return "it is issued for another host" }
-        if text.contains("Connection refused") { return "connection refused" }
-        if text.contains("Network is unreachable") || text.contains("No route to host") {
+        if error.isUnverifiedCertificate { return "it is signed by another authority" }
+        if error.hasTLSReason("CERTIFICATE_REQUIRED") {
+            return "that is the node's peer port (--peer), not its HTTP port"
+        }
+        if error as? NIOSSLExtraError == .failedToValidateHostname { return "it is issued for another host" }
+        if error.socketErrorCodes.contains(ECONNREFUSED) { return "connection refused" }
+        if !error.socketErrorCodes.isDisjoint(with: [ENETUNREACH, EHOSTUNREACH]) {
             return "there is no route to the host"
         }
-        if text.hasPrefix("DNS error") { return "the host's name cannot be looked up" }
+        if let error = error as? NIOConnectionError, error.dnsAError != nil || error.dnsAAAAError != nil {
+            return "the host's name cannot be looked up"
+        }
         if NetworkFault(error) == .silence { return "no answer in time" }
-        if text.contains("proxyAuthenticationRequired") {
+        if error as? HTTPClientError == .proxyAuthenticationRequired {
             return "the proxy requires a user and a password; write them as http://USER:PASSWORD@HOST:PORT"
         }
-        if text.contains("invalidProxyResponse") { return "the proxy refuses to connect" }
-        if text.contains("EOF during") { return "the connection closed during the TLS handshake" }
+        if error as? HTTPClientError == .invalidProxyResponse { return "the proxy refuses to connect" }
+        if error as? NIOSSLError == .closedInHandshake { return "the connection closed during the TLS handshake" }
         if NetworkFault(error) == .closed { return "the connection closed before the answer" }
         return error.inWords.replacing("\n", with: " ")
     }
