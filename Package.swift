@@ -7,11 +7,12 @@ import PackageDescription
 /// The package of each library module that is imported.
 let packages: [String: String] = [
     "ArgumentParser": "swift-argument-parser", "AsyncHTTPClient": "async-http-client",
-    "Configuration": "swift-configuration", "DequeModule": "swift-collections", "Logging": "swift-log",
-    "Metrics": "swift-metrics", "NIOCore": "swift-nio", "NIOEmbedded": "swift-nio", "NIOHTTP1": "swift-nio",
-    "NIOHTTP2": "swift-nio-http2", "NIOHTTPCompression": "swift-nio-extras", "NIOPosix": "swift-nio",
-    "NIOSSL": "swift-nio-ssl", "NIOTLS": "swift-nio", "ServiceLifecycle": "swift-service-lifecycle",
-    "Subprocess": "swift-subprocess", "SystemPackage": "swift-system", "UnixSignals": "swift-service-lifecycle",
+    "Configuration": "swift-configuration", "DequeModule": "swift-collections", "HeapModule": "swift-collections",
+    "Logging": "swift-log", "Metrics": "swift-metrics", "NIOCore": "swift-nio", "NIOEmbedded": "swift-nio",
+    "NIOHTTP1": "swift-nio", "NIOHTTP2": "swift-nio-http2", "NIOHTTPCompression": "swift-nio-extras",
+    "NIOPosix": "swift-nio", "NIOSSL": "swift-nio-ssl", "NIOTLS": "swift-nio",
+    "ServiceLifecycle": "swift-service-lifecycle", "Subprocess": "swift-subprocess", "SystemPackage": "swift-system",
+    "UnixSignals": "swift-service-lifecycle",
 ]
 
 /// The system's C libraries, and small modules that know nothing of dmcheck.
@@ -58,7 +59,7 @@ let core: [Target] = layer("Core", [
     module("Shard", imports: ["AnswerRules", "Coding", "Cryptography", "HashRing", "SeededRandom", "ShardMessages",
         "ShardStore", "TrustRules", "Values"]),
     module("Coordinator", imports: ["Coding", "Consensus", "HashRing", "Invariants", "Membership", "SeededRandom",
-        "ShardMessages", "Values", "Wire", "DequeModule"]),
+        "ShardMessages", "Values", "Wire", "DequeModule", "HeapModule"]),
 ])
 
 /// A node: its two ports, and what it serves.

@@ -1,5 +1,6 @@
 import Consensus
 import HashRing
+import HeapModule
 import ShardMessages
 
 /// The coordinator's timers.
@@ -74,58 +75,34 @@ struct EarliestTimer: Sendable {
     }
 }
 
-/// A priority queue by due time, FIFO for equal times. It is a binary heap: O(log n).
+/// A priority queue by due time, FIFO for equal times.
 ///
 /// Elements cannot be cancelled. The consumer checks whether an element is still relevant.
 struct DeadlineQueue<Element: Sendable>: Sendable {
-    private struct Node: Sendable {
+    private struct Node: Comparable, Sendable {
         let due: Duration
         let order: UInt64
         let element: Element
 
-        func precedes(_ other: Node) -> Bool { (due, order) < (other.due, other.order) }
+        static func == (lhs: Node, rhs: Node) -> Bool { lhs.order == rhs.order }
+        static func < (lhs: Node, rhs: Node) -> Bool { (lhs.due, lhs.order) < (rhs.due, rhs.order) }
     }
 
-    private var heap: [Node] = []
+    private var heap: Heap<Node> = Heap()
     private var added: UInt64 = 0
 
     /// The earliest due time.
-    var next: Duration? { heap.first?.due }
+    var next: Duration? { heap.min?.due }
 
     mutating func add(_ element: Element, due: Duration) {
         added += 1
-        heap.append(Node(due: due, order: added, element: element))
-        var child = heap.count - 1
-        while child > 0 {
-            let parent = (child - 1) / 2
-            guard heap[child].precedes(heap[parent]) else { break }
-            heap.swapAt(child, parent)
-            child = parent
-        }
+        heap.insert(Node(due: due, order: added, element: element))
     }
 
     /// The first element that is due at `now`, if any.
     mutating func takeDue(at now: Duration) -> Element? {
-        guard let first = heap.first, first.due <= now else { return nil }
-        let last = heap.removeLast()
-        if !heap.isEmpty {
-            heap[0] = last
-            sink()
-        }
-        return first.element
-    }
-
-    private mutating func sink() {
-        var parent = 0
-        while true {
-            var least = parent
-            let left: Int = 2 * parent + 1
-            if left < heap.count, heap[left].precedes(heap[least]) { least = left }
-            if left + 1 < heap.count, heap[left + 1].precedes(heap[least]) { least = left + 1 }
-            guard least != parent else { return }
-            heap.swapAt(parent, least)
-            parent = least
-        }
+        guard let next, next <= now else { return nil }
+        return heap.removeMin().element
     }
 }
 
