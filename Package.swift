@@ -43,7 +43,7 @@ let protocols: [Target] = layer("Protocols", [
 /// The values and formats that nodes and clients share.
 // swift-format-ignore
 let model: [Target] = layer("Model", [
-    module("Values", imports: ["Coding", "HashRing", "Invariants"]),
+    module("Values", imports: ["Coding", "Cryptography", "HashRing", "Invariants"]),
     module("Tables", imports: ["CExpat", "CZip", "CZlib", "Files", "Values"]),
     module("API", imports: ["Coding", "HashRing", "Values"]),
 ])
@@ -58,8 +58,8 @@ let core: [Target] = layer("Core", [
     module("ShardStore", imports: ["CSQLite", "CXXHash", "Files", "Invariants"]),
     module("Shard", imports: ["AnswerRules", "Coding", "Cryptography", "HashRing", "SeededRandom", "ShardMessages",
         "ShardStore", "TrustRules", "Values"]),
-    module("Coordinator", imports: ["Coding", "Consensus", "HashRing", "Invariants", "Membership", "SeededRandom",
-        "ShardMessages", "Values", "Wire", "DequeModule", "HeapModule"]),
+    module("Coordinator", imports: ["Coding", "Consensus", "Cryptography", "HashRing", "Invariants", "Membership",
+        "SeededRandom", "ShardMessages", "Values", "Wire", "DequeModule", "HeapModule"]),
 ])
 
 /// A node: its two ports, and what it serves.

@@ -1,4 +1,5 @@
 import Coding
+import Cryptography
 import HashRing
 
 /// The unique id of a lease. It is also the fencing token: every write names it and apply compares it.
@@ -39,36 +40,12 @@ package struct LeaseID: Hashable, Comparable, Sendable, CustomStringConvertible 
         secret = bytes.dropFirst(2).reduce(UInt128(0)) { $0 << 8 | UInt128($1) }
     }
 
-    private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
-    /// The position in ``alphabet`` of each byte.
-    private static let values = (0...UInt8.max).map { alphabet.firstIndex(of: $0) }
-
     /// The text by which clients name the lease.
-    package var description: String {
-        let bytes = bytes
-        var text: [UInt8] = []
-        text.reserveCapacity(24)
-        for start in stride(from: 0, to: 18, by: 3) {
-            let group = UInt32(bytes[start]) << 16 | UInt32(bytes[start + 1]) << 8 | UInt32(bytes[start + 2])
-            for shift in [18, 12, 6, 0] as [UInt32] { text.append(Self.alphabet[Int(group >> shift & 63)]) }
-        }
-        return String(decoding: text, as: UTF8.self)
-    }
+    package var description: String { Base64URL.encode(bytes) }
 
     /// `nil` for every text that is not exactly what ``description`` gives.
     package init?(_ text: String) {
-        guard text.utf8.count == 24 else { return nil }
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(18)
-        var group: UInt32 = 0
-        for (position, character) in text.utf8.enumerated() {
-            guard let value = Self.values[Int(character)] else { return nil }
-            group = group << 6 | UInt32(value)
-            if position % 4 == 3 {
-                for shift in stride(from: 16, through: 0, by: -8) { bytes.append(UInt8(group >> shift & 255)) }
-                group = 0
-            }
-        }
+        guard text.utf8.count == 24, let bytes = Base64URL.decode(text) else { return nil }
         self.init(bytes: bytes)
     }
 }

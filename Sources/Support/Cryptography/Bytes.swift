@@ -17,27 +17,20 @@ extension Sequence<UInt8> {
 /// Base64 with the URL-safe alphabet and without padding (RFC 4648, section 5).
 package enum Base64URL {
     package static func encode(_ bytes: some Sequence<UInt8>) -> String {
-        let text = Data(bytes).base64EncodedData().prefix { $0 != UInt8(ascii: "=") }
-        return String(decoding: text.map(inOtherAlphabet), as: UTF8.self)
+        Data(bytes).base64EncodedString(options: [.base64URLAlphabet, .omitPaddingCharacter])
     }
 
     /// Reads only the spelling that ``encode(_:)`` writes, and no empty text.
     package static func decode(_ text: String) -> [UInt8]? {
         let padding = repeatElement(UInt8(ascii: "="), count: (4 - text.utf8.count % 4) % 4)
         guard !text.isEmpty, !text.utf8.contains(UInt8(ascii: "=")),
-            let bytes = Data(base64Encoded: Data(text.utf8.map(inOtherAlphabet) + padding)),
+            let bytes = Data(base64Encoded: Data(text.utf8.map(inUsualAlphabet) + padding)),
             encode(bytes).utf8.elementsEqual(text.utf8)
         else { return nil }
         return Array(bytes)
     }
 
-    private static func inOtherAlphabet(_ byte: UInt8) -> UInt8 {
-        switch Unicode.Scalar(byte) {
-        case "+": UInt8(ascii: "-")
-        case "-": UInt8(ascii: "+")
-        case "/": UInt8(ascii: "_")
-        case "_": UInt8(ascii: "/")
-        default: byte
-        }
+    private static func inUsualAlphabet(_ byte: UInt8) -> UInt8 {
+        byte == UInt8(ascii: "-") ? UInt8(ascii: "+") : byte == UInt8(ascii: "_") ? UInt8(ascii: "/") : byte
     }
 }

@@ -1,3 +1,4 @@
+import Cryptography
 import ShardMessages
 import Values
 
@@ -63,9 +64,8 @@ package struct TokenCall<Secret: Sendable>: OperatorCall {
         finish(token, in: &node)
     }
 
+    /// Zeros fill the first character, so that no invite begins with "-" and looks like an option.
     private static func base64URL(of bits: UInt128) -> String {
-        let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
-        let characters = stride(from: 126, through: 0, by: -6).map { alphabet[Int(bits >> UInt128($0) & 63)] }
-        return String(decoding: characters, as: UTF8.self)
+        String(Base64URL.encode([0, 0] + withUnsafeBytes(of: bits.bigEndian) { Array($0) }).suffix(22))
     }
 }
