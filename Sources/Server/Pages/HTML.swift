@@ -1,3 +1,4 @@
+import Foundation
 import Values
 
 /// Markup. Interpolated values are escaped unless they are `HTML` themselves, so a page cannot forget to escape.
@@ -105,13 +106,7 @@ struct HTML: ExpressibleByStringInterpolation, Sendable {
     }
 
     /// Digits in groups of three.
-    static func number(_ number: Int) -> String {
-        let digits = Array(String(number.magnitude))
-        let groups = stride(from: digits.count % 3 - 3, to: digits.count, by: 3).map { start in
-            String(digits[max(0, start)..<max(0, start + 3)])
-        }
-        return (number < 0 ? "-" : "") + groups.filter { !$0.isEmpty }.joined(separator: ",")
-    }
+    static func number(_ number: Int) -> String { number.formatted(.number.locale(Locale(identifier: "en_US"))) }
 
     /// Formats a mean. Values below 10 get two significant digits, with at most four decimals.
     static func figure(_ mean: Double) -> String {

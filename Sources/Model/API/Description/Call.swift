@@ -1,3 +1,5 @@
+import Foundation
+
 /// An API call as a value: method, path, body and answer type.
 ///
 /// Create calls with the static members of this type, and execute them with `ClusterClient.send(_:)`.
@@ -102,19 +104,14 @@ public struct Verbatim<Value: Decodable & Sendable>: Decodable, Sendable {
 }
 
 extension String {
+    private static let unreserved: CharacterSet = CharacterSet(
+        charactersIn: "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~")
+
     /// With everything but RFC 3986's unreserved characters as `%XX`.
     package var percentEncoded: String {
-        let digits = Array("0123456789ABCDEF".utf8)
-        var text: [UInt8] = []
-        for byte in utf8 {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"), UInt8(ascii: "."),
-                UInt8(ascii: "~"):
-                text.append(byte)
-            default: text += [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-            }
+        guard let text = addingPercentEncoding(withAllowedCharacters: Self.unreserved) else {
+            preconditionFailure("every string has a form in UTF-8")
         }
-        return String(decoding: text, as: UTF8.self)
+        return text
     }
 }
