@@ -1,11 +1,20 @@
 import Files
 import Foundation
+import Tables
 
 /// A command's failure, as one line with the cause and a remedy.
 package struct CommandFailure: Error, Hashable, CustomStringConvertible {
     package let description: String
+    /// Options that the description advises, and with which the command can be repeated.
+    package private(set) var advisedOptions: String?
 
     package init(_ description: String) { self.description = description }
+
+    /// The refusal of a file, after words that say which file it is.
+    package init(_ context: String, _ error: TableError) {
+        description = "\(context): \(error)"
+        advisedOptions = error.advisedOptions
+    }
 
     /// The failure of an interrupted command whose progress is saved.
     package static let interrupted = CommandFailure("interrupted; the same command goes on where it stopped")

@@ -3,8 +3,7 @@ import Values
 /// The last sentence of an error message about a file. It suggests the option, the command or the conversion with which
 /// the file can be read.
 package struct Remedy: Hashable, Sendable {
-    /// The text that precedes the suggested options. The command-line tool searches for it, also in a node's response,
-    /// and prints the complete command in place of the options.
+    /// The text that precedes the suggested options.
     package static let optionMark: String = ", use: "
 
     package let text: String
@@ -43,6 +42,11 @@ package struct Remedy: Hashable, Sendable {
             text.utf8.count < 200 && text.allSatisfy { $0.isLetter || $0.isNumber || " ._-@:".contains($0) }
         return isSafe && !text.hasPrefix("-") ? "\"\(text)\"" : nil
     }
+}
+
+extension TableError {
+    /// The options with which the description ends, if they would read the file.
+    package var advisedOptions: String? { remedy?.options }
 }
 
 /// The errors for a file whose column of accounts is ambiguous.

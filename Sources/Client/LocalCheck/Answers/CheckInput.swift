@@ -105,7 +105,7 @@ struct CheckInput: Sendable {
             guard !byPlatform.isEmpty else { throw TableError.noAccount(in: layout) }
             file = copy
         } catch let error as TableError {
-            throw CommandFailure("\(source.name): \(error)")
+            throw CommandFailure(source.name, error)
         }
         digest = first?.digest ?? hash.finalize()
         self.byPlatform = byPlatform
@@ -285,7 +285,7 @@ struct CheckInput: Sendable {
                 found += rows.count { $0.user != nil }
             }
         } catch let error as TableError {
-            throw CommandFailure("\(name) is unchanged, because it could not be read with the new rows: \(error)")
+            throw CommandFailure("\(name) is unchanged, because it could not be read with the new rows", error)
         }
         guard found != accounts + newRows || read.accountColumn != layout.accountColumn else { return }
         throw CommandFailure(

@@ -30,7 +30,7 @@ struct ContactMarks: Sendable {
         for input in inputs where !input.isOfPages {
             lines.formUnion(input.linesContactedElsewhere)
             do { try await addContacts(in: input, for: plan.filter) } catch let error as TableError {
-                throw CommandFailure("\(plan.source.name): \(error)")
+                throw CommandFailure(plan.source.name, error)
             }
         }
         try await spread(in: inputs)

@@ -137,7 +137,7 @@ struct UserFile: Sendable {
         do {
             return try await TableReader.read(try await FilePieces(path: path, progress: { _ in }), options, each: each)
         } catch let error as TableError {
-            throw CommandFailure("cannot read \(name): \(error)")
+            throw CommandFailure("cannot read \(name)", error)
         }
     }
 }

@@ -18,7 +18,7 @@ struct FilePieces: AsyncSequence, Sendable {
             withExtendedLifetime(lists) {}
             beginning = try file.read(FileChunks.size)
         } catch let error as TableError {
-            throw CommandFailure("cannot read \(path): \(error)")
+            throw CommandFailure("cannot read \(path)", error)
         } catch is CommandFailure {
             throw CommandFailure("cannot read \(path); check its name and permissions")
         }

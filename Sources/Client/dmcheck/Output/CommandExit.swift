@@ -13,8 +13,9 @@ package struct CommandExit: Hashable, Sendable {
     /// Maps an error to an exit code: `0` for help, `2` for wrong usage, `1` for everything else.
     package init(of error: any Error) {
         switch error {
-        case let error as ClientError: self.init(failure: "\(error)")
-        case let error as CommandFailure: self.init(failure: error.description)
+        case let error as ClientError: self.init(failure: "\(error)", advising: error.advisedOptions)
+        case let error as CommandFailure: self.init(failure: error.description, advising: error.advisedOptions)
+        case let error as TableError: self.init(failure: error.description, advising: error.advisedOptions)
         // Thrown by a running command. Parser errors are handled below and include the usage text.
         case let error as ValidationError:
             self.init(standardOutput: "", standardError: "dmcheck: " + error.message.oneLine, code: 2)
@@ -31,17 +32,16 @@ package struct CommandExit: Hashable, Sendable {
         }
     }
 
-    private init(failure: String) {
-        let message: String = Self.completingRemedy(in: failure.oneLine, arguments: CommandLine.arguments.dropFirst())
+    private init(failure: String, advising options: String? = nil) {
+        let message: String = Self.completingRemedy(
+            in: failure.oneLine, options: options, arguments: CommandLine.arguments.dropFirst())
         self.init(standardOutput: "", standardError: "dmcheck: " + message, code: 1)
     }
 
-    /// If the refusal of a file ends with options that read it, replaces them with the user's command plus those options.
-    package static func completingRemedy(in message: String, arguments: ArraySlice<String>) -> String {
-        guard let mark = message.ranges(of: Remedy.optionMark).last, !arguments.contains("--"),
-            let options = message[mark.upperBound...].prefixMatch(of: #/(?: ?--[a-z-]+ (?:[\w-]+|"[\w .@:-]+"))+/#)?
-                .output
-        else { return message }
+    /// Replaces the options that the refusal of a file advises with the user's command plus those options.
+    package static func completingRemedy(in message: String, options: String?, arguments: ArraySlice<String>) -> String
+    {
+        guard let options, !arguments.contains("--") else { return message }
         let replaced: [String] = options.split(separator: " ").filter { $0.hasPrefix("--") }.map(String.init)
         var words: [String] = ["dmcheck"]
         var rest: ArraySlice<String> = arguments
@@ -52,7 +52,7 @@ package struct CommandExit: Hashable, Sendable {
                 words.append(word.shellWord)
             }
         }
-        return "\(message[..<mark.lowerBound]), run: \(words.joined(separator: " ")) \(options)"
+        return message.replacing(Remedy.optionMark + options, with: ", run: \(words.joined(separator: " ")) \(options)")
     }
 
     private init(standardOutput: String, standardError: String, code: Int32) {
@@ -66,6 +66,17 @@ package struct CommandExit: Hashable, Sendable {
         if !standardOutput.isEmpty { Terminal.output(standardOutput) }
         if !standardError.isEmpty { Terminal.printError(standardError) }
         exit(code)
+    }
+}
+
+extension ClientError {
+    /// The options that end a node's refusal of a file. The API has them only in the problem's `detail`.
+    fileprivate var advisedOptions: String? {
+        guard case .refused(let problem) = self, let detail = problem.detail,
+            let mark = detail.ranges(of: Remedy.optionMark).last
+        else { return nil }
+        return detail[mark.upperBound...].prefixMatch(of: #/(?: ?--[a-z-]+ (?:[\w-]+|"[\w .@:-]+"))+/#)
+            .map { String($0.output) }
     }
 }
 
