@@ -2,7 +2,7 @@ import NIOCore
 
 /// Limits of the HTTP server. Timeouts are variables so that tests can shorten them.
 package struct HTTPLimits: Sendable {
-    /// Timeout for a request head, from the connection's start or the request's first byte (see the Performance page).
+    /// Timeout for a request head, from the connection's start or the request's first byte (see the Reference page).
     package var head: TimeAmount = .seconds(10)
     /// Timeout for a body, from the end of the head. For a stream, the longest pause while the node is ready to read.
     package var body: TimeAmount = .seconds(30)

@@ -5,7 +5,7 @@ import Values
 
 /// One HTTP/1.1 connection, behind NIO's decoder. It delivers one request at a time and writes the answers.
 ///
-/// It rejects ambiguous heads, applies the timeouts of the Performance page, answers parser errors and decides when
+/// It rejects ambiguous heads, applies the timeouts of the Reference page, answers parser errors and decides when
 /// to close. Use it only on its event loop.
 final class HTTPConnection: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
