@@ -251,8 +251,11 @@ struct NodeContext: Sendable {
     }
 
     /// Records the access of an authenticated client that its home shard would not otherwise see.
+    ///
+    /// Below the floor, the shard's log must stay silent, so that the time counts as downtime and fails no account.
     mutating func touch(_ client: ClientID) {
-        if !readsStale { leasing.node.batches.touch(client, at: home(of: client), in: &leasing.node.agenda) }
+        guard !readsStale, !node.isBelowFloor else { return }
+        leasing.node.batches.touch(client, at: home(of: client), in: &leasing.node.agenda)
     }
 
     // MARK: Stale reads

@@ -43,16 +43,22 @@ struct RaisingTests {
         script.nextPurge = Timestamp(milliseconds: 1)
         var hasPurged: Bool { script.commands.contains { if case .purge = $0.command { true } else { false } } }
         let node = try LoneNode(seed: 1, shards: 2, store: script, design: design)
+        var hasTouched: Bool { script.commands.contains { if case .touch = $0.command { true } else { false } } }
+        let poll = AuthenticationCall(as: .client).by(try TestNode().caller)
+        try node.run(for: .seconds(10))
+        #expect(try node.answer(to: poll)?.isDone == true)
         try node.run(for: .seconds(700))
         let request = UserDeletionCall(name: try #require(ScreenName("ann.example"))).by(.node)
         #expect(try node.answer(to: request)?.refusal == .because(of: .upgrade(waitsFor: [])))
         #expect(try node.answer(to: ReadinessCall().by(.nobody))?.get() == ["the upgrade is not finished"])
-        #expect(!hasPurged)
+        #expect(!hasPurged && !hasTouched)
 
         node.upgrade()
         try node.run(for: .seconds(10))
         #expect(try node.answer(to: request)?.isDone == true)
-        #expect(hasPurged)
+        #expect(try node.answer(to: poll)?.isDone == true)
+        try node.run(for: .seconds(120))
+        #expect(hasPurged && hasTouched)
         let configured = script.commands.filter { entry in
             guard case .configure(let domain) = entry.command else { return false }
             return domain.services.contains { $0.name == Question.dm.service(on: .bluesky) && $0.platform == .bluesky }
