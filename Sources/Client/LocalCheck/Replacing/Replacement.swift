@@ -89,7 +89,8 @@ struct Replacement {
         } catch let other as NoAnswers {
             return ([Self.everything(ofNo: "answer table")] + Self.otherSheets(of: other.layout), false)
         } catch let error as TableError where !error.isLocal {
-            let form: String = error.field == "encoding" ? " in \(source.encoding ?? "UTF-8")" : ""
+            let form: String =
+                error.field == "encoding" ? " in \(source.encoding ?? "UTF-8") (save it as \"CSV UTF-8\" first)" : ""
             return (["all that it holds, since it cannot be read as an answer table\(form)"], false)
         }
         if !work.isEmpty { try await source.read { work.subtract($1, of: $0) } }

@@ -94,7 +94,7 @@ struct TextEncoding {
         }
         let remedy: Remedy =
             name.lowercased() == Self.western.lowercased()
-            ? Remedy("Or name another encoding than --encoding \(Self.western)")
+            ? Remedy("Or give another --encoding")
             : Remedy(if: "it is Excel's plain CSV in a Western European language", use: "--encoding \(Self.western)")
         return TableError("\(cause); \(Self.saving)", field: "encoding", remedy: remedy)
     }

@@ -26,8 +26,9 @@ struct MemberReconnector: Service {
             var isFirst = true
             while (try? await Task.sleep(for: Self.timeout)) != nil, network.isCutOff {
                 // After a recovery, the node serves without the other members.
-                if isFirst, (try? await host.run(ReadinessCall(), for: .node)) != [] {
-                    logger.warning("\(Coordinator.cutOff)")
+                if isFirst, case let reasons = try? await host.run(ReadinessCall(), for: .node), reasons != [] {
+                    logger.warning(
+                        "\(Coordinator.cutOff)", metadata: ["notReady": "\((reasons ?? []).joined(separator: "; "))"])
                 }
                 isFirst = false
                 await ask()

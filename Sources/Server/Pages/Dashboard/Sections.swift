@@ -94,7 +94,8 @@ extension Visit {
 /// Values and tables that several pages show.
 extension HTML {
     static let leaderMissing: HTML = .note(
-        "Not every shard has a leader that this node can reach, so this part is not available now.")
+        "Not every shard has a leader that this node can reach, or an upgrade is not finished. So this part is not available now."
+    )
 
     static func section(_ title: String, id: String, _ content: HTML) -> HTML {
         "<section id=\"\(id)\" class=\"card\"><h2>\(title)</h2>\(content)</section>"

@@ -202,10 +202,16 @@ class UploadForm {
       const unclear = error.status === 422 ? await read("1").catch(() => null) : null;
       if (signal.aborted) return;
       if (unclear) this.#show(unclear, false, 1);
-      if (!unclear || column) this.#say(messageOf(error), "failed");
+      if (!unclear || column) this.#sayRefusal(error);
       if (!unclear && file.name.endsWith(".xlsx") && part("sheets").hidden) part("sheet-names").hidden = false;
-      if (error.field === "encoding") part("encodings").hidden = false;
     }
+  }
+
+  /** @param {unknown} error @returns {void} */
+  #sayRefusal(error) {
+    const needsEncoding = error instanceof Problem && error.field === "encoding";
+    this.#say(messageOf(error) + (needsEncoding ? " Here, choose the encoding below." : ""), "failed");
+    if (needsEncoding) part("encodings").hidden = false;
   }
 
   /** @param {Preview} preview @param {boolean} isChosen @param {number} scale How many times larger the file is than its sample. @returns {void} */
@@ -338,9 +344,8 @@ class UploadForm {
       await call("PUT", `/v1/datasets/${name}?${queryText(options)}`, { body: file });
       await this.#open(name, this.#hasBluesky);
     } catch (error) {
-      this.#say(messageOf(error), "failed");
       // The preview has seen only the beginning of a large file.
-      if (error instanceof Problem && error.field === "encoding") part("encodings").hidden = false;
+      this.#sayRefusal(error);
     }
   }
 }
