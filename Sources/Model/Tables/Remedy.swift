@@ -66,7 +66,9 @@ extension ColumnChoice {
         let chooser: Option = option ?? .names
         let shown: [Column] = columns.filter { !$0.text.isEmpty || $0.shape.filled > 0 }
         return TableError(
-            "\(cause); choose one with \(chooser.flag) HEADING or \(chooser.flag) NUMBER (over HTTP: \(chooser.rawValue)=). "
+            cause,
+            advice:
+                "; choose one with \(chooser.flag) HEADING or \(chooser.flag) NUMBER (over HTTP: \(chooser.rawValue)=). "
                 + "The columns are: " + TableError.listing(shown.map(label)), field: option?.rawValue ?? "screenName",
             remedy: chooser == .ids
                 ? Remedy(if: "the names are enough", use: "--id-column none") : remedy(among: columns))

@@ -2,9 +2,11 @@ import Values
 
 /// Why a file cannot be read or written. The description is one line with the cause and the remedy.
 package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
-    var cause: String
+    package internal(set) var cause: String
+    /// What follows the cause and names options, with the punctuation before it.
+    var advice: String = ""
     var remedy: Remedy?
-    package var description: String { remedy.map { "\(cause). \($0.text)" } ?? cause }
+    package var description: String { cause + advice + (remedy.map { ". \($0.text)" } ?? "") }
     /// The request parameter or field that the HTTP error response names.
     package var field: String
     /// Whether the file exceeds one of the ``TableLimits``.
@@ -17,11 +19,15 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     /// If two columns hold accounts, their numbers from 1.
     package internal(set) var rivalColumns: [Int] = []
 
-    /// The cause alone, for a file to which no option applies.
-    package var withoutOptions: String { cause.contains("--") ? String(cause.prefix { $0 != ";" }) : cause }
+    /// Whether the description goes on after the cause.
+    package var hasAdvice: Bool { !advice.isEmpty || remedy != nil }
 
-    package init(_ cause: String, field: String = "screenName", isTooLarge: Bool = false, remedy: Remedy? = nil) {
+    package init(
+        _ cause: String, advice: String = "", field: String = "screenName", isTooLarge: Bool = false,
+        remedy: Remedy? = nil
+    ) {
         self.cause = cause
+        self.advice = advice
         self.remedy = remedy
         self.field = field
         self.isTooLarge = isTooLarge
@@ -37,7 +43,8 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     package static func noAccount(in layout: TableLayout) -> TableError {
         let column: String = quoted(layout.headings.dropFirst(layout.accountColumn).first ?? "")
         return TableError(
-            "no row has a valid account in the column \(column); correct it, or choose another with --column",
+            "no row has a valid account in the column \(column)",
+            advice: "; correct it, or choose another with --column",
             remedy: layout.notes.remedy)
     }
 

@@ -40,9 +40,9 @@ struct Exclusions: Sendable {
                         error.rivalColumns.isEmpty
                         ? "copy rows together with their row of headings, or head the column of accounts \"handle\""
                         : "move them into one column, or head a column \"note\" if it is not to be left out"
-                    let isComplete: Bool = error.field == "encoding" || error.withoutOptions == error.description
-                    let advice: String = isComplete ? "" : "; \(remedy)"
-                    throw CommandFailure("--except \(path): \(error.withoutOptions)\(advice)")
+                    // The options for reading a table do not apply to this file.
+                    let advice: String = error.hasAdvice && error.field != "encoding" ? "; \(remedy)" : ""
+                    throw CommandFailure("--except \(path): \(error.cause)\(advice)")
                 }
             case .names(let typed):
                 for text in typed {

@@ -119,7 +119,7 @@ struct Workbook {
             try collector.finish()
         } catch var error as TableError where !hasRows && !error.isTooLarge {
             if sheets.count > 1 {
-                error.cause += ". That is the sheet \(TableError.quoted(sheet.name)); \(Self.advice(sheets))"
+                error.advice += ". That is the sheet \(TableError.quoted(sheet.name)); \(Self.advice(sheets))"
             }
             if parser.lacksFormulaValues, error.remedy?.isGuess ?? true { error.remedy = Self.computing }
             throw error
@@ -205,7 +205,7 @@ struct Workbook {
         guard let wanted else { return first }
         if let index = ColumnChoice.columns(called: wanted, in: sheets.map(\.name)).first { return sheets[index] }
         if let number = Int(wanted), (1...sheets.count).contains(number) { return sheets[number - 1] }
-        throw TableError("it has no sheet \(TableError.quoted(wanted)); \(advice(sheets))", field: "sheet")
+        throw TableError("it has no sheet \(TableError.quoted(wanted))", advice: "; \(advice(sheets))", field: "sheet")
     }
 
     private static func advice(_ sheets: [Sheet]) -> String {
