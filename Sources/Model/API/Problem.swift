@@ -18,9 +18,12 @@ public struct Problem: Model {
     public var reasons: [String]?
     /// `true` on a 429 for a throttled client. Without it, a 429 is a limit on requests.
     public var throttled: Bool?
+    /// On the refusal of a file: the command's options that would read it, or an empty text if none are known.
+    public var readingOptions: String?
 
     package static let schemaNote =
-        "RFC 9457; field: the offending field as a path; outcome: on 500, 503 and 504; throttled: on a 429 for a throttled client"
+        "RFC 9457; field: the offending field as a path; outcome: on 500, 503 and 504; throttled: on a 429 for a throttled client; "
+        + "readingOptions: on the refusal of a file"
     package init() {}
 
     /// Creates a problem.

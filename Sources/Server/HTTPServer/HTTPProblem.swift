@@ -15,6 +15,8 @@ package struct HTTPProblem: Error, Equatable, Sendable {
     package var reasons: [String] = []
     /// Whether the client is throttled; for `429`.
     var isThrottle: Bool = false
+    /// Set if a file is refused: the options that would read it, which may be none.
+    package var readingOptions: String?
     /// The methods that the path supports; for `405`.
     var allow: [String] = []
     /// Whether the connection ends with this answer.
@@ -45,6 +47,7 @@ extension HTTPProblem {
             retryAfterSeconds: retryAfterSeconds.map { Double($0) }, outcome: outcome?.rawValue)
         if !reasons.isEmpty { body.reasons = reasons }
         if isThrottle { body.throttled = true }
+        body.readingOptions = readingOptions
         return body.jsonBytes
     }
 

@@ -57,15 +57,21 @@ struct CommandExitTests {
             ("not-found", "no such user", nil, "no such user"),
             ("forbidden", "only a client may do this", nil, "only a client may do this"),
             ("invalid-fields", "1 to 5", "uses", "uses is not valid: 1 to 5"),
-            (
-                "invalid-fields", "The file cannot be used: it is empty.", "screenName",
-                "The file cannot be used: it is empty"
-            ),
             ("quarantined", "spam", nil, "Title (spam); ask an operator to reinstate the client"),
         ] as [(String, String, String?, String)])
     func noChain(slug: String, detail: String, field: String?, line: String) {
         let problem = Problem(slug: slug, status: 400, title: "Title", detail: detail, field: field)
         #expect(CommandExit(of: ClientError.refused(problem)).standardError == "dmcheck: \(line)")
+    }
+
+    @Test("the refusal of a file does not name the field")
+    func refusedFile() {
+        var problem = Problem(
+            slug: "invalid-fields", status: 422, detail: "The file cannot be used: it is empty.", field: "screenName")
+        problem.readingOptions = ""
+        #expect(
+            CommandExit(of: ClientError.refused(problem)).standardError
+                == "dmcheck: The file cannot be used: it is empty")
     }
 
     @Test("an absurd Retry-After does not crash the command", arguments: [1e300, .infinity, .nan])

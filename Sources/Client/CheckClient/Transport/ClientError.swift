@@ -59,7 +59,7 @@ extension Problem {
         if detail.hasSuffix(".") { detail.removeLast() }
         if kind == .quarantined { return "\(title) (\(detail))" }
         // The field of a refused file is only for programs, since nobody has typed it.
-        if detail.hasPrefix("The file cannot be used") { return detail }
+        if readingOptions != nil { return detail }
         guard let field, kind != .identityTaken, !detail.contains(field) else { return detail }
         return "\(field) is not valid: \(detail)"
     }

@@ -13,7 +13,8 @@ package struct CommandExit: Hashable, Sendable {
     /// Maps an error to an exit code: `0` for help, `2` for wrong usage, `1` for everything else.
     package init(of error: any Error) {
         switch error {
-        case let error as ClientError: self.init(failure: "\(error)", advising: error.advisedOptions)
+        case ClientError.refused(let problem): self.init(failure: "\(error)", advising: problem.readingOptions)
+        case let error as ClientError: self.init(failure: "\(error)")
         case let error as CommandFailure: self.init(failure: error.description, advising: error.advisedOptions)
         case let error as TableError: self.init(failure: error.description, advising: error.advisedOptions)
         // Thrown by a running command. Parser errors are handled below and include the usage text.
@@ -41,7 +42,7 @@ package struct CommandExit: Hashable, Sendable {
     /// Replaces the options that the refusal of a file advises with the user's command plus those options.
     package static func completingRemedy(in message: String, options: String?, arguments: ArraySlice<String>) -> String
     {
-        guard let options, !arguments.contains("--") else { return message }
+        guard let options, !options.isEmpty, !arguments.contains("--") else { return message }
         let replaced: [String] = options.split(separator: " ").filter { $0.hasPrefix("--") }.map(String.init)
         var words: [String] = ["dmcheck"]
         var rest: ArraySlice<String> = arguments
@@ -66,17 +67,6 @@ package struct CommandExit: Hashable, Sendable {
         if !standardOutput.isEmpty { Terminal.output(standardOutput) }
         if !standardError.isEmpty { Terminal.printError(standardError) }
         exit(code)
-    }
-}
-
-extension ClientError {
-    /// The options that end a node's refusal of a file. The API has them only in the problem's `detail`.
-    fileprivate var advisedOptions: String? {
-        guard case .refused(let problem) = self, let detail = problem.detail,
-            let mark = detail.ranges(of: Remedy.optionMark).last
-        else { return nil }
-        return detail[mark.upperBound...].prefixMatch(of: #/(?: ?--[a-z-]+ (?:[\w-]+|"[\w .@:-]+"))+/#)
-            .map { String($0.output) }
     }
 }
 

@@ -18,6 +18,7 @@ extension HTTPProblem {
             } else {
                 .invalidFields(detail, field: error.field)
             }
+        readingOptions = error.advisedOptions ?? ""
     }
 
     /// A refusal of the coordinator.
