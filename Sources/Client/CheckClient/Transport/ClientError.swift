@@ -68,7 +68,6 @@ extension Problem {
     fileprivate var advice: String? {
         switch kind {
         case .unauthenticated: "check the token (--token-file) or register the client again"
-        case .forbidden: detail?.hasPrefix("only an operator") ?? true ? "use an operator's token" : nil
         case .leaseGone: "ask for a new lease"
         case .identityTaken: "use another profile, or ask an operator to reset the client"
         case .inviteRequired:
@@ -79,7 +78,7 @@ extension Problem {
                 ?? "try again later"
         case .timeout: "repeating the call is safe"
         case .internalError: "see the node's log"
-        case .invalidRequest, .leaseNotYours, .notFound, .methodNotAllowed, .requestTimeout, .conflict,
+        case .invalidRequest, .forbidden, .leaseNotYours, .notFound, .methodNotAllowed, .requestTimeout, .conflict,
             .tooLarge, .unsupportedMediaType, .invalidFields, .idempotencyMismatch, .headersTooLarge, nil:
             nil
         }
