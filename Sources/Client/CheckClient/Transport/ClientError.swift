@@ -93,15 +93,6 @@ extension ClientError {
 
     var isMalformedAnswer: Bool { if case .malformedAnswer = self { true } else { false } }
 
-    /// The reason of ``unreachable(_:)`` begins so if a proxy says that its node is away. A case of its own would break the
-    /// programs that switch over this type.
-    static let proxyAnswers: String = "a proxy in front of the node answers"
-
-    /// Whether something other than a node has answered, such as a proxy whose node restarts.
-    package var isAnswerOfProxy: Bool {
-        if case .unreachable(let reason) = self { reason.hasPrefix(Self.proxyAnswers) } else { isMalformedAnswer }
-    }
-
     /// Whether the cluster has throttled the client. The limit on requests per second has the same status.
     var isThrottle: Bool {
         guard case .refused(let problem) = self, problem.kind == .rateLimited else { return false }

@@ -36,6 +36,8 @@ public final class ClusterClient: Sendable {
     package let turns: ConnectionTurns = ConnectionTurns()
     /// Set when a node's certificate was refused: the cluster may have a new authority.
     let latestDistrust: Mutex<Distrust?> = Mutex(nil)
+    /// Whether a proxy has said that its node is away.
+    let hasMetProxy: Atomic<Bool> = Atomic(false)
     /// The TLS configuration, if it was replaced after initialization.
     private let changedTrust = Mutex<TLSConfiguration?>(nil)
 

@@ -152,7 +152,7 @@ package struct AttemptError: Error {
                     "a proxy in front of the node refuses a request of this size (413); raise its limit (nginx: "
                         + "client_max_body_size 0), gzip the file, or give --url the node's own address")
             } else if Self.isTemporary(status) {
-                .unreachable("\(ClientError.proxyAnswers) \(status)")
+                .unreachable("a proxy in front of the node answers \(status)")
             } else if problem == nil, let title = document?.title {
                 .malformedAnswer("status \(status) from a proxy or another server (\(title))")
             } else {

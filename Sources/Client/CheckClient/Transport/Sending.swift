@@ -171,6 +171,11 @@ extension ClusterClient {
         }
     }
 
+    /// Whether a call failed although something other than a node has answered, such as a proxy whose node restarts.
+    package func isAnswerOfProxy(_ error: ClientError) -> Bool {
+        if case .unreachable = error { hasMetProxy.load(ordering: .relaxed) } else { error.isMalformedAnswer }
+    }
+
     /// The indices of the routes, beginning with the node that answered last.
     private func places(of routes: [NodeRoute]) -> [Int] {
         let first: Int = preferred.load(ordering: .relaxed)
@@ -192,6 +197,7 @@ extension ClusterClient {
             return result
         } catch let answer as AttemptError {
             silent.remove(route.node)
+            if case .unreachable = answer.error { hasMetProxy.store(true, ordering: .relaxed) }
             throw answer
         } catch {
             failed = AttemptError(error, at: route.node, by: route.proxy)

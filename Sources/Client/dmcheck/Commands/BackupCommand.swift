@@ -134,7 +134,7 @@ struct ShardSource {
         do {
             return try await client.send(CheckClient.Call<Backup>.backup)
         } catch {
-            guard error.isAnswerOfProxy else { throw error }
+            guard client.isAnswerOfProxy(error) else { throw error }
             Terminal.printError(
                 "dmcheck: something other than a node answers, such as a proxy whose node restarts; trying again for "
                     + "\(Int(Limits.restartSeconds)) s")
