@@ -14,7 +14,7 @@ public struct Problem: Model {
     @Field(.whole) public var retryAfterSeconds: Double? = nil
     /// `notApplied` or `unknown`, on 500, 503 and 504.
     @Field(.oneOf(["notApplied", "unknown"])) public var outcome: String? = nil
-    /// Why the node is not ready, one sentence each.
+    /// Why the node is not ready, or why a dataset is not deleted, one sentence each.
     public var reasons: [String]?
     /// `true` on a 429 for a throttled client. Without it, a 429 is a limit on requests.
     public var throttled: Bool?

@@ -11,7 +11,7 @@ package struct HTTPProblem: Error, Equatable, Sendable {
     package var field: String?
     package var retryAfterSeconds: Int?
     package var outcome: DeliveryOutcome?
-    /// Why the node is not ready, one sentence each; for `503` of `/readyz`.
+    /// Why the node is not ready, or why a dataset is not deleted, one sentence each.
     package var reasons: [String] = []
     /// Whether the client is throttled; for `429`.
     var isThrottle: Bool = false

@@ -299,7 +299,7 @@ struct DatasetCommand: AsyncParsableCommand {
             } catch ClientError.refused(let problem) where problem.field == "force" {
                 let detail: String = problem.detail ?? ""
                 guard isatty(STDIN_FILENO) == 1, Terminal.isWatched else { throw WrongUsage(detail) }
-                guard Terminal.agrees(to: "\(detail.prefix { $0 != ";" }). Delete it?") else {
+                guard Terminal.agrees(to: "\(problem.reasons?.first ?? detail). Delete it?") else {
                     throw CommandFailure("the dataset \(name) stays")
                 }
                 try await cluster.perform(.deleteDataset(name, force: true), done)

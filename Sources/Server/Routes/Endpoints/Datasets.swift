@@ -85,11 +85,13 @@ extension Endpoints {
     private func requireNoRecords(in name: DatasetName, _ call: Call) async throws {
         let lost: [String] = try await access(call).recordsLost(with: access(call).record(named: name))
         guard !lost.isEmpty else { return }
-        throw HTTPProblem(
-            slug: .conflict,
-            detail: "the dataset \(name) has \(lost.joinedWithAnd), which would be lost, so other datasets could offer "
-                + "these people again; keep it, or delete it with --force (force=true)",
-            field: "force")
+        let reason: String =
+            "the dataset \(name) has \(lost.joinedWithAnd), which would be lost, so other datasets could offer "
+            + "these people again"
+        var problem = HTTPProblem(
+            slug: .conflict, detail: "\(reason); keep it, or delete it with --force (force=true)", field: "force")
+        problem.reasons = [reason]
+        throw problem
     }
 
     private func add(_ operation: AddDataset, _ call: Call) async throws -> Answer {

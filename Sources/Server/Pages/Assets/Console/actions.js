@@ -56,9 +56,9 @@ const actions = {
     if (!(await (hasRecords ? ask(ticks, "Delete", stays) : ask(stays.textContent, "Delete")))) return;
     const erase = (/** @type {boolean} */ isForced) => leaveAfter(() => call("DELETE", `${path}?force=${isForced}`), "/");
     await erase(hasRecords).catch(async error => {
-      // The node also counts the records of rows that have no id yet. What follows the semicolon is for the command line.
+      // The node also counts the records of rows that have no id yet.
       if (hasRecords || error.status !== 409) throw error;
-      if (await ask(`Nothing is deleted yet, because ${error.message.split("; keep it")[0]}.`, "Delete anyway")) await erase(true);
+      if (await ask(`Nothing is deleted yet, because ${error.reasons?.[0] ?? error.message}.`, "Delete anyway")) await erase(true);
     });
   },
 };

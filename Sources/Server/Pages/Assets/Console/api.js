@@ -11,11 +11,12 @@ const retrySeconds = 1;
 
 /** An answer that is not a success. */
 export class Problem extends Error {
-  /** @param {number} status @param {string} detail @param {string} [field] The one that is at fault. */
-  constructor(status, detail, field) {
+  /** @param {number} status @param {string} detail @param {string} [field] The one that is at fault. @param {string[]} [reasons] */
+  constructor(status, detail, field, reasons) {
     super(detail);
     this.status = status;
     this.field = field;
+    this.reasons = reasons;
   }
 }
 
@@ -60,7 +61,7 @@ export async function call(method, path, { body, signal, token } = {}) {
   const { response, json } = await send(path, { method, headers, signal, body: body instanceof Blob ? body : JSON.stringify(body) });
   signal?.throwIfAborted();
   if (response.status === 401 && !token) throw new Problem(401, "Your session has ended. Please sign in again.");
-  if (!response.ok) throw new Problem(response.status, json?.detail ?? `The node answered ${response.status}.`, json?.field);
+  if (!response.ok) throw new Problem(response.status, json?.detail ?? `The node answered ${response.status}.`, json?.field, json?.reasons);
   if (json === null && response.status !== 204) throw new Problem(0, "The node's answer was cut short.");
   return json;
 }
