@@ -102,7 +102,7 @@ extension ColumnChoice {
             let shape = IDShape(rows, column: column.index)
             if let doubt = doubt(about: column, shape, beside: own, isPage: isPage) {
                 found.remarks.append(
-                    "column \(label(column)) is not used as ids, because \(doubt); --id-column \(column.index + 1) uses it"
+                    "column \(label(column)) is not used as ids, because \(doubt); \(Self.choosing(column))"
                 )
                 found.doubted.append(column.index)
                 continue
@@ -120,9 +120,13 @@ extension ColumnChoice {
         guard found.remarks.isEmpty, let bare = columns.first(where: { $0.meaning == .bareID }) else { return found }
         let shape = IDShape(rows, column: bare.index)
         guard shape.fits(platforms(in: own)), !shape.isSmall, !shape.isCounting else { return found }
-        let option: String = "--id-column \(bare.index + 1)"
-        found.remarks = ["if column \(label(bare)) has the ids of the accounts, and not of posts, give \(option)"]
+        found.remarks = ["column \(label(bare)) may have the ids of posts, and is not used; \(Self.choosing(bare))"]
         return found
+    }
+
+    /// The console shows this too.
+    private static func choosing(_ column: Column) -> String {
+        "if it has the accounts' ids, choose it (--id-column \(column.index + 1))"
     }
 
     private func wantedIDs(_ wanted: String, beside own: Column) throws(TableError) -> IDColumn {

@@ -55,8 +55,7 @@ function findings({ sheet, otherSheets, encoding, remarks, emptyCells, invalidCe
   return [
     otherSheets.length > 0 ? `Only the sheet “${sheet}” is read. These have rows too: ${otherSheets.join(", ")}.` : "",
     encoding && encoding !== "UTF-8" ? `The text is read as ${encoding}.` : "",
-    // What follows the semicolon is for the command line.
-    ...remarks.filter(remark => !remark.startsWith("if ")).map(remark => `Ids: ${remark.replace(/; --id-column.*/, "")}.`),
+    ...remarks.map(remark => `Ids: ${remark}.`),
     emptyCells > 0 ? `Rows with an empty cell: ${emptyCells}.` : "",
     invalidCells > 0 ? `Cells that name no account: ${invalidCells}, such as ${cells}.` : "",
     doubtfulCells ? `Doubtful cells, which may name a stranger: ${doubtfulCells}, such as ${doubts}.` : "",
