@@ -29,13 +29,13 @@ package struct AuthorityUpdate: Sendable {
     ///
     /// - Returns: whether a new authority was written.
     /// - Throws: ``ClientError/badInput(_:)`` if the nodes are no longer trusted and too few pinned members confirm a
-    ///   new authority; ``ClientError/untrusted(_:)`` if their certificates are not valid by this machine's clock.
+    ///   new authority.
     package func check(_ client: ClusterClient) async throws(ClientError) -> Bool {
         try client.reloadTrust()
         let known = remembered()
         learn(known, for: client)
         var believed: Authority?
-        var distrust: Distrust?
+        var distrust: String?
         do {
             believed = try await client.send(.authority)
         } catch .untrusted {
@@ -43,8 +43,6 @@ package struct AuthorityUpdate: Sendable {
         } catch {
             // That node gave no usable answer. The next call to the cluster reports the reason.
         }
-        // The dates are those of one unverified certificate, so the members are still asked.
-        let clockError: ClientError? = distrust?.cause == .dates ? distrust?.error : nil
         if known.isEmpty { learn(believed?.members ?? [], for: client) }
         let isPresent = believed.map { Self.certificate($0.certificate) == present } ?? false
         // A single node is trusted only at first contact, because a removed node would keep naming the old authority.
@@ -62,14 +60,12 @@ package struct AuthorityUpdate: Sendable {
             }
             remember(confirmed.members)
             learn(confirmed.members, for: client)
-            if !isNew, let clockError { throw clockError }
             return isNew
         }
-        if let clockError { throw clockError }
         // Otherwise no node is reachable, or the new authority is still cross-signed by the old one.
         guard let distrust else { return false }
         throw .badInput(
-            "the node's certificate is not trusted: \(distrust.observation); if the cluster has another authority, "
+            "the node's certificate is not trusted: \(distrust); if the cluster has another authority, "
                 + "too few of the members known here confirm it: "
                 + "ask its operator for a new invite link, or for the new ca.pem to give with --ca")
     }
@@ -90,10 +86,7 @@ package struct AuthorityUpdate: Sendable {
         while (try? await Task.sleep(for: .seconds(Limits.authorityRetrySeconds))) != nil {
             if checked.duration(to: .now) >= .seconds(Limits.authorityCheckSeconds) {
                 checked = .now
-                do throws(ClientError) { _ = try await check(client) } catch {
-                    // The volunteer names a wrong clock, and goes on when it is corrected.
-                    guard case .untrusted = error else { return error }
-                }
+                do throws(ClientError) { _ = try await check(client) } catch { return error }
             } else if client.latestDistrust.withLock({ $0.take() }) != nil {
                 // The members may not agree yet. Only the hourly check gives up.
                 _ = try? await check(client)

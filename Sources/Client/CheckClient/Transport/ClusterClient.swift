@@ -34,8 +34,8 @@ public final class ClusterClient: Sendable {
     package let preferred = Atomic<Int>(0)
     let silent: SilentNodes
     package let turns: ConnectionTurns = ConnectionTurns()
-    /// Set when a node's certificate was refused: the cluster may have a new authority.
-    let latestDistrust: Mutex<Distrust?> = Mutex(nil)
+    /// Why a node's certificate was refused, if one was: the cluster may have a new authority.
+    let latestDistrust: Mutex<String?> = Mutex(nil)
     /// Whether a proxy has said that its node is away.
     let hasMetProxy: Atomic<Bool> = Atomic(false)
     /// The TLS configuration, if it was replaced after initialization.

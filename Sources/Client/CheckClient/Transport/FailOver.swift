@@ -95,8 +95,8 @@ package struct AttemptError: Error {
     private(set) var isSilence: Bool = false
     /// Whether the node has also left questions over new connections unanswered.
     private(set) var isNodeGone: Bool = false
-    /// Set if the node's certificate was refused.
-    private(set) var distrust: Distrust?
+    /// Why the node's certificate was refused, without advice.
+    private(set) var distrust: String?
 
     package init(failure: FailOver.Failure?, error: ClientError) {
         self.failure = failure
@@ -119,9 +119,10 @@ package struct AttemptError: Error {
         } else if error is NIOTooManyBytesError {
             self.init(failure: nil, error: .malformedAnswer("\(node) sent an answer that is too large"))
         } else if Self.isAboutCertificate(error) {
-            let distrust = Distrust(cause: error.isUnverifiedCertificate ? .unverified : .other, observation: reason)
-            self.init(failure: .untrusted, error: distrust.error)
-            self.distrust = distrust
+            let advice: String =
+                "give the cluster's certs/ca.pem with --ca, or leave --ca out for an address with a public certificate"
+            self.init(failure: .untrusted, error: .untrusted("\(reason); \(advice)"))
+            distrust = reason
         } else {
             self.init(failure: .unreachable, error: .unreachable(reason))
             isSilence = NetworkFault(error) == .silence
@@ -174,7 +175,10 @@ package struct AttemptError: Error {
 
     /// A short description of a network error.
     package static func reason(_ error: any Error) -> String {
-        if error.isUnverifiedCertificate { return "it is signed by another authority" }
+        // TLS does not say which of the two it is.
+        if error.isUnverifiedCertificate {
+            return "it is signed by another authority, or this machine's clock is wrong"
+        }
         if error.hasTLSReason("CERTIFICATE_REQUIRED") {
             return "that is the node's peer port (--peer), not its HTTP port"
         }

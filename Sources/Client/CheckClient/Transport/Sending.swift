@@ -205,12 +205,8 @@ extension ClusterClient {
         if failed.isSilence {
             silent.insert(route.node, isOnNewConnection: !mayReuse || failed.isNodeGone, hasOthers: routes.count > 1)
         }
-        guard var distrust = failed.distrust else { throw failed }
-        if distrust.cause == .unverified, let fault = await CertificateDates.fault(at: route) {
-            distrust = Distrust(cause: .dates, observation: fault)
-        }
-        latestDistrust.withLock { $0 = distrust }
-        throw AttemptError(failure: .untrusted, error: distrust.error)
+        if let distrust = failed.distrust { latestDistrust.withLock { $0 = distrust } }
+        throw failed
     }
 }
 

@@ -65,9 +65,9 @@ struct HandshakeTests {
     }
 
     @Test(
-        "a certificate that is not valid by this machine's clock names the clock, and advises no new link",
-        arguments: [(Certificates.past, 2000), (Certificates.future, 2200)])
-    func clock(certificate: String, year: Int) async throws {
+        "a certificate that is not valid by this machine's clock names the clock and the authority",
+        arguments: [Certificates.past, Certificates.future])
+    func clock(certificate: String) async throws {
         try await withPEMFile(certificate) { file in
             try await StubNode.with([.json(200, "{}")], certificate: certificate) { node in
                 let client = try makeClient(node, trusting: file, patience: 0)
@@ -75,8 +75,7 @@ struct HandshakeTests {
                     try await AuthorityUpdate(file: file).check(client)
                 }
                 let text: String = error?.description ?? ""
-                #expect(text.contains("valid from \(year)-01-01 00:00 UTC to \(year + 1)-01-01 00:00 UTC"))
-                #expect(text.hasSuffix("correct this machine's clock; if it is right, tell the cluster's operator"))
+                #expect(text.contains("it is signed by another authority, or this machine's clock is wrong"))
                 #expect(node.requests.isEmpty)
             }
         }
