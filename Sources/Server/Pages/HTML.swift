@@ -124,17 +124,6 @@ struct HTML: ExpressibleByStringInterpolation, Sendable {
         return "\(tenths / 10).\(tenths % 10)"
     }
 
-    /// Formats a duration in its two largest units.
-    static func duration(_ seconds: Double) -> String {
-        let seconds = Int(min(seconds, 1e9).rounded(.up))
-        return switch seconds {
-        case ..<60: "\(seconds) s"
-        case ..<3600: "\(seconds / 60) min \(seconds % 60) s"
-        case ..<86_400: "\(seconds / 3600) h \(seconds / 60 % 60) min"
-        default: "\(number(seconds / 86_400)) d \(seconds / 3600 % 24) h"
-        }
-    }
-
     static func escaped(_ text: String) -> String {
         text.shown(keepingJoiners: true).unicodeScalars.reduce(into: "") { html, scalar in
             switch scalar {

@@ -57,7 +57,7 @@ struct OutputTests {
 
     @Test(
         "durations are shown in their two largest units",
-        arguments: [(0.0, "0 s"), (59.4, "59 s"), (61, "1 min 1 s"), (3600, "1 h"), (90_061, "1 d 1 h")])
+        arguments: [(0.0, "0 s"), (0.2, "1 s"), (59.4, "59 s"), (61, "1 min 1 s"), (3600, "1 h"), (90_061, "1 d 1 h")])
     func duration(seconds: Double, text: String) {
         #expect(Wording.duration(seconds: seconds) == text)
     }

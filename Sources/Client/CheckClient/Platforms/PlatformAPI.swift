@@ -21,7 +21,7 @@ package enum PlatformFailure: Error, Hashable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .wait(let seconds): "the platform is busy; try again in \(VolunteerNotice.duration(seconds))"
+        case .wait(let seconds): "the platform is busy; try again in \(Wording.duration(seconds: seconds))"
         case .temporary(let reason, _), .permanent(let reason, _), .listsRefused(let reason): reason
         }
     }

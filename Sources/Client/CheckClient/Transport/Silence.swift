@@ -135,7 +135,7 @@ final class LongCall: Sendable {
         return response != nil
     }
 
-    private static func words(_ time: Duration) -> String { VolunteerNotice.duration(time / .seconds(1)) }
+    private static func words(_ time: Duration) -> String { Wording.duration(seconds: time / .seconds(1)) }
 }
 
 /// The body of an upload. The time that its source takes for a piece does not count as a wait for the node.

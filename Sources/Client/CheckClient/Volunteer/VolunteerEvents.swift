@@ -153,12 +153,6 @@ package enum VolunteerNotice: Hashable, Sendable {
             true
         }
     }
-
-    /// A wait in words, rounded up.
-    package static func duration(_ seconds: Double) -> String {
-        if seconds > 3 * 3600 { return "\(Int((seconds / 3600).rounded(.up))) h" }
-        return seconds < 100 ? "\(Int(seconds.rounded(.up))) s" : "\(Int((seconds / 60).rounded(.up))) min"
-    }
 }
 
 extension VolunteerNotice: CustomStringConvertible {
@@ -192,7 +186,7 @@ extension VolunteerNotice: CustomStringConvertible {
             "the checker has failed on \(name) (\(reason)), so that user is given back; the account may be the cause, or "
                 + "the checker may be down"
         case .resting(let failures, let seconds):
-            "the checker failed \(failures) times in a row; trying again in \(Self.duration(seconds))"
+            "the checker failed \(failures) times in a row; trying again in \(Wording.duration(seconds: seconds))"
         case .waiting(_, let reason): reason
         case .registeringAgain: "the cluster does not know this volunteer; registering again"
         case .limitReached(let users):

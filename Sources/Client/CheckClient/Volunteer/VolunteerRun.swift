@@ -100,7 +100,8 @@ package struct VolunteerRun: Sendable {
         do {
             try await bluesky.reach { reason, seconds in
                 tell(
-                    .checkerFailed("\(reason); trying again in \(VolunteerNotice.duration(seconds))"), VolunteerTotals()
+                    .checkerFailed("\(reason); trying again in \(Wording.duration(seconds: seconds))"),
+                    VolunteerTotals()
                 )
             }
             return nil

@@ -22,9 +22,9 @@ package enum Wording {
             + "give Prometheus and your other programs the new certs/ca.pem from any node"
     }
 
-    /// A duration in its two largest units.
+    /// A duration in its two largest units. Any fraction of the first second counts as a whole one.
     package static func duration(seconds: Double) -> String {
-        let whole = Int(seconds.rounded())
+        let whole = seconds > 0 ? max(1, Int(min(seconds, 1e10).rounded())) : 0
         let parts = [(whole / 86400, "d"), (whole / 3600 % 24, "h"), (whole / 60 % 60, "min"), (whole % 60, "s")]
         guard let first = parts.firstIndex(where: { $0.0 > 0 }) else { return "0 s" }
         return parts[first...].prefix(2).filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }.joined(separator: " ")

@@ -230,7 +230,7 @@ struct DatasetPages {
         let every: Int = dataset.everySeconds ?? 0
         var choices: [(seconds: Int, label: String)] = periods.map { ($0, $1) }
         if !choices.contains(where: { $0.seconds == every }) {
-            choices.append((every, "Every \(HTML.duration(Double(every)))"))
+            choices.append((every, "Every \(Wording.duration(seconds: Double(every)))"))
         }
         let options: [HTML] = choices.map {
             "<option value=\"\(String($0))\"\($0 == every ? " selected" : "")>\($1)</option>"

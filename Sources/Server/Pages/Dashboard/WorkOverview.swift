@@ -104,7 +104,7 @@ struct WorkOverview {
         let left = counts.pending + counts.bucketed + counts.leased
         let rate = stats.resultsPerSecond
         guard left > 0, rate > 0, otherTasks == 0 else { return "" }
-        return ", about \(HTML.duration(Double(left) / rate)) to go at this rate"
+        return ", about \(Wording.duration(seconds: Double(left) / rate)) to go at this rate"
     }
 
     private var figures: HTML {
@@ -113,7 +113,7 @@ struct WorkOverview {
             ("results a second", HTML.rate(stats.resultsPerSecond)),
             ("leases a second", totals.knowsGrantRate ? HTML.rate(stats.grantsPerSecond) : "–"),
             ("leases live", HTML.number(stats.leasesLive)),
-            ("oldest waiting", waiting == 0 ? "none" : HTML.duration(waiting)),
+            ("oldest waiting", waiting == 0 ? "none" : Wording.duration(seconds: waiting)),
             ("users", HTML.number(stats.users)), ("unmarked", HTML.number(counts.unmarked)),
         ])
     }

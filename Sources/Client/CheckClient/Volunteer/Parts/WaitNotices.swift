@@ -41,8 +41,8 @@ struct WaitNotices: Sendable {
         let pause = window.nextMoment(now: agenda.now) - agenda.now
         guard pause >= Limits.shownWaitSeconds else { return }
         let text =
-            "the platform's limit of \(window.capacity) users in \(VolunteerNotice.duration(window.seconds)) is used up; "
-            + "continuing in \(VolunteerNotice.duration(pause))"
+            "the platform's limit of \(window.capacity) users in \(Wording.duration(seconds: window.seconds)) is used up; "
+            + "continuing in \(Wording.duration(seconds: pause))"
         announce(.window, text, in: &agenda)
     }
 
@@ -98,9 +98,9 @@ struct WaitNotices: Sendable {
         hasAnnouncedOwnLimit = true
         let capability = configuration.declaredCapability
         let users = capability.usersPerWindow ?? CommonLimits.lookupsPerWindow
-        let window = VolunteerNotice.duration(Double(capability.windowSeconds ?? CommonLimits.lookupWindowSeconds))
+        let window = Wording.duration(seconds: Double(capability.windowSeconds ?? CommonLimits.lookupWindowSeconds))
         let text =
-            "waiting \(VolunteerNotice.duration(pause)) for this volunteer's own limit of \(users) users in \(window) "
+            "waiting \(Wording.duration(seconds: pause)) for this volunteer's own limit of \(users) users in \(window) "
             + "(usersPerWindow)"
         announce(.ownLimit, text, in: &agenda)
     }
@@ -125,7 +125,7 @@ struct WaitNotices: Sendable {
         let seconds: Double = min(max(0, seconds), Double(Int32.max))
         let minutes = Int(((now + seconds) / 60).rounded(.up))
         return String(format: "%02d:%02d UTC", minutes / 60 % 24, minutes % 60)
-            + " (in \(VolunteerNotice.duration(seconds)))"
+            + " (in \(Wording.duration(seconds: seconds)))"
     }
 }
 

@@ -224,7 +224,7 @@ extension Volunteer {
             agenda.say(.limitReached(users: configuration.limit ?? spending.lookUps))
             finish(.stopped)
         } else if let reopening = spending.reopening(now: agenda.now) {
-            let pause = VolunteerNotice.duration(reopening - agenda.now)
+            let pause = Wording.duration(seconds: reopening - agenda.now)
             waits.announce(.dailyLimit, "the limit per day is reached; continuing in \(pause)", in: &agenda)
         }
     }

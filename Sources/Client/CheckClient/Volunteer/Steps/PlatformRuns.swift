@@ -7,7 +7,7 @@ extension Volunteer {
     mutating func pauseForRateLimit(seconds: Double) {
         runs.rest(seconds, now: agenda.now)
         guard seconds >= Limits.shownWaitSeconds else { return }
-        let text = "the platform's rate limit is used up; continuing in \(VolunteerNotice.duration(seconds))"
+        let text = "the platform's rate limit is used up; continuing in \(Wording.duration(seconds: seconds))"
         waits.announce(.window, text, in: &agenda)
     }
 
@@ -79,7 +79,7 @@ extension Volunteer {
             return stop(.failed(Self.adviceAfter(failures: checker.failures, reason)))
         }
 
-        let pause = VolunteerNotice.duration(checker.restUntil - agenda.now)
+        let pause = Wording.duration(seconds: checker.restUntil - agenda.now)
         if !agenda.hasJustWoken { agenda.say(.checkerFailed("\(reason); trying again in \(pause)")) }
         if checker.seemsDown {
             for lease in leases.all { giveUp(lease.id) }
