@@ -141,10 +141,12 @@ package final class OpenFile<Failure: FileFailure>: Sendable {
     }
 
     /// Renames a file, and syncs its folder to make the new name durable.
-    package static func move(_ path: String, to target: String, shownAs name: String? = nil) throws(Failure) {
+    package static func move(_ path: String, to target: String, shownAs name: String? = nil, isDurable: Bool = true)
+        throws(Failure)
+    {
         guard rename(path, target) == 0 else { throw .writing(name ?? target, errno) }
         // Users also write into folders that they may not read, and to shares that cannot sync a folder.
-        guard access(folder(of: target), R_OK) == 0 else { return }
+        guard isDurable, access(folder(of: target), R_OK) == 0 else { return }
         let parent: OpenFile = try reading(folder(of: target))
         defer { withExtendedLifetime(parent) {} }
         guard fsync(parent.number) == 0 || errno == EINVAL else { throw .writing(parent.path, errno) }
@@ -152,16 +154,20 @@ package final class OpenFile<Failure: FileFailure>: Sendable {
 
     /// Replaces a file, or a link in its place. Readers find the old contents or the new ones, also after a power cut.
     ///
-    /// - Parameter draft: where the bytes are written first. The default lets several processes replace one file.
-    package static func replace(_ path: String, with bytes: [UInt8], mode: UInt16 = 0o600, draft: String? = nil)
+    /// - Parameters:
+    ///   - draft: where the bytes are written first. The default lets several processes replace one file.
+    ///   - isDurable: `false` saves the syncs, for a file whose reader detects what a power cut has damaged.
+    package static func replace(
+        _ path: String, with bytes: [UInt8], mode: UInt16 = 0o600, draft: String? = nil, isDurable: Bool = true
+    )
         throws(Failure)
     {
         let draft: String = draft ?? "\(path).\(String(UInt64.random(in: .min ... .max), radix: 36)).new"
         let file: OpenFile = try creating(draft, mode: mode, shownAs: path)
         defer { unlink(draft) }
         try file.write(bytes)
-        try file.sync()
-        try move(draft, to: path)
+        if isDurable { try file.sync() }
+        try move(draft, to: path, isDurable: isDurable)
     }
 
     package static func folder(of path: String) -> String {

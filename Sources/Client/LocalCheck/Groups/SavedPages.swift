@@ -86,8 +86,8 @@ final class SavedPages<Progress: Codable> {
     func add(_ lines: [UInt8], _ numbers: [UInt64], reaching progress: Progress) throws {
         try rows.append(lines)
         try seen.append(numbers.withUnsafeBytes { Array($0) })
-        try OpenFile<CommandFailure>.creating(path + ".new").write(JSONCoding.encode(checkpoint(at: progress)))
-        guard rename(path + ".new", path + ".mark") == 0 else { throw CommandFailure.writing(path, errno) }
+        let mark: [UInt8] = try JSONCoding.encode(checkpoint(at: progress))
+        try OpenFile<CommandFailure>.replace(path + ".mark", with: mark, draft: path + ".new", isDurable: false)
         self.progress = progress
     }
 
