@@ -117,11 +117,7 @@ package struct FileState: Hashable, Sendable {
     package init?(at path: String) {
         var status = stat()
         guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
-        #if canImport(Darwin)
-            let time: timespec = status.st_mtimespec
-        #else
-            let time: timespec = status.st_mtim
-        #endif
+        let time: timespec = status.st_mtim
         size = Int(status.st_size)
         text = "\(size) \(time.tv_sec) \(time.tv_nsec)"
     }

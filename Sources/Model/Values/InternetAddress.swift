@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
+import Glibc
 
 /// An IPv4 or IPv6 address. IPv4 is kept as IPv6 maps it (`::ffff:192.0.2.7`), so that both spellings are one address.
 package struct InternetAddress: Hashable, Sendable, CustomStringConvertible {

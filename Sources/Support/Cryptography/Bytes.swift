@@ -1,8 +1,4 @@
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
+import FoundationEssentials
 
 extension [UInt8] {
     /// Bytes from the system's source of randomness, suitable for keys and secrets.

@@ -1,10 +1,5 @@
 import COpenSSL
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
+import FoundationEssentials
 
 /// An X.509 certificate (RFC 5280), as its bytes and the parsed fields that this program uses.
 package struct Certificate: Hashable, Sendable {

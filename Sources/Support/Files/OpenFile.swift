@@ -1,10 +1,5 @@
+import Glibc
 import SystemPackage
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
 
 /// An error for a failed system call. Each module that opens files has its own type, with messages for its users.
 /// `code` is the value of `errno`.

@@ -155,15 +155,13 @@ extension Channel {
     fileprivate func watchForSilence() -> EventLoopFuture<Void> {
         // A Unix socket refuses the options of TCP, and does not need them.
         try? syncOptions?.setOption(.socketOption(.so_keepalive), value: 1)
-        #if os(Linux)
-            let options: [(name: CInt, value: CInt)] = [
-                (TCP_KEEPIDLE, Limits.keepAliveSeconds), (TCP_KEEPINTVL, Limits.keepAliveSeconds),
-                (TCP_USER_TIMEOUT, Limits.unacknowledgedSeconds * 1000),
-            ]
-            for (name, value) in options {
-                try? syncOptions?.setOption(.tcpOption(NIOBSDSocket.Option(rawValue: name)), value: .init(value))
-            }
-        #endif
+        let options: [(name: CInt, value: CInt)] = [
+            (TCP_KEEPIDLE, Limits.keepAliveSeconds), (TCP_KEEPINTVL, Limits.keepAliveSeconds),
+            (TCP_USER_TIMEOUT, Limits.unacknowledgedSeconds * 1000),
+        ]
+        for (name, value) in options {
+            try? syncOptions?.setOption(.tcpOption(NIOBSDSocket.Option(rawValue: name)), value: .init(value))
+        }
         return eventLoop.makeSucceededVoidFuture()
     }
 }

@@ -1,13 +1,6 @@
 import CXXHash
 import Files
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#elseif canImport(Darwin)
-    import Darwin
-#endif
+import Glibc
 
 /// SQLite's default page size, which all releases have used.
 let pageBytes: Int = 4096

@@ -310,15 +310,13 @@ final class HTTPConnection: ChannelDuplexHandler {
     /// Linux lets a write complete only when a third of the socket's buffer is free, which may be megabytes. So a slow
     /// peer is told from one that has stopped by the time at which the socket last sent data.
     private func closeUnlessPeerReads() {
-        #if os(Linux)
-            if let socket = context?.channel as? any SocketOptionProvider {
-                return socket.getTCPInfo().assumeIsolated().whenComplete { [self] result in
-                    guard case .success(let state) = result else { return close() }
-                    let left: TimeAmount = settings.limits.unread - .milliseconds(Int64(state.tcpi_last_data_sent))
-                    if left > .zero { unreadTimer?.set(in: left) } else { close() }
-                }
+        if let socket = context?.channel as? any SocketOptionProvider {
+            return socket.getTCPInfo().assumeIsolated().whenComplete { [self] result in
+                guard case .success(let state) = result else { return close() }
+                let left: TimeAmount = settings.limits.unread - .milliseconds(Int64(state.tcpi_last_data_sent))
+                if left > .zero { unreadTimer?.set(in: left) } else { close() }
             }
-        #endif
+        }
         close()
     }
 

@@ -1,11 +1,7 @@
+import FoundationEssentials
 import Logging
 import Values
 
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
 #if PlantedFaults
     import PlantedFaults
 #endif

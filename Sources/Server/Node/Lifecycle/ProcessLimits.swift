@@ -1,15 +1,8 @@
+import Glibc
 import HTTPServer
 import Logging
 import NIOCore
 import PeerNetwork
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// The process's open file limit, and how a node divides it.
 package struct ProcessLimits: Sendable {
@@ -64,33 +57,21 @@ package struct ProcessLimits: Sendable {
 
     private static func forbidCoreDumps() {
         set(RLIMIT_CORE, rlimit(rlim_cur: 0, rlim_max: 0))
-        #if os(Linux)
-            // The limit does not apply to dumps piped to a program, so also exclude all memory from them.
-            if let filter = fopen("/proc/self/coredump_filter", "w") {
-                fputs("0", filter)
-                fclose(filter)
-            }
-        #endif
+        // The limit does not apply to dumps piped to a program, so also exclude all memory from them.
+        if let filter = fopen("/proc/self/coredump_filter", "w") {
+            fputs("0", filter)
+            fclose(filter)
+        }
     }
 
-    #if canImport(Glibc)
-        private typealias Resource = __rlimit_resource
-        private static func number(_ resource: Resource) -> __rlimit_resource_t {
-            __rlimit_resource_t(resource.rawValue)
-        }
-    #else
-        private typealias Resource = Int32
-        private static func number(_ resource: Resource) -> Int32 { resource }
-    #endif
-
-    private static func limit(of resource: Resource) -> rlimit {
+    private static func limit(of resource: __rlimit_resource) -> rlimit {
         var limit = rlimit()
-        getrlimit(number(resource), &limit)
+        getrlimit(__rlimit_resource_t(resource.rawValue), &limit)
         return limit
     }
 
-    private static func set(_ resource: Resource, _ limit: rlimit) {
+    private static func set(_ resource: __rlimit_resource, _ limit: rlimit) {
         var limit = limit
-        setrlimit(number(resource), &limit)
+        setrlimit(__rlimit_resource_t(resource.rawValue), &limit)
     }
 }

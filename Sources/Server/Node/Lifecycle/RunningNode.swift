@@ -2,6 +2,7 @@ import Consensus
 import Coordinator
 import Cryptography
 import Datasets
+import FoundationEssentials
 import HTTPServer
 import HashRing
 import Logging
@@ -16,12 +17,6 @@ import ShardStore
 import Values
 
 import enum API.Wording
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
 
 /// A running node with all its services.
 package final class RunningNode: Sendable {

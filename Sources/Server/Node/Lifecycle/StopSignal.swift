@@ -1,13 +1,6 @@
 import Dispatch
+import Glibc
 import UnixSignals
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// The signals that ask this program to stop cleanly.
 package enum StopSignal {

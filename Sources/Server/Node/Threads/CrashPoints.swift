@@ -1,16 +1,9 @@
 import Coding
 import Consensus
 import Coordinator
+import Glibc
 import ShardMessages
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// Kills the process at a named step, so that tests can crash a node at each step of an exchange.
 ///

@@ -1,13 +1,8 @@
 import Coordinator
+import FoundationEssentials
 import NIOCore
 import ShardMessages
 import Values
-
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
 
 /// The runtime's source of time. Tests replace it.
 package protocol NodeClock: Sendable {
