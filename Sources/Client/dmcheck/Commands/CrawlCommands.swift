@@ -4,7 +4,6 @@ import CommandIO
 
 import enum Values.Platform
 import enum Values.Question
-import enum Values.StateVersion
 
 /// The commands of `service` that steer a crawl.
 extension ServiceCommand {

@@ -84,14 +84,12 @@ struct PrivateProgress {
         {
             work.append("find out who you can write to")
         }
-        var advice: String = ""
         if let group = terms.group, group.needsReading(since: recheck) {
             work.append(group.areSeveral ? "read the groups again" : "read the group again")
-            if group.needsAllGroups { advice = " An earlier release cannot read several groups, or a post's audience." }
             if isAttended, !isUpdatingMembers {
                 note(
                     .source,
-                    "The members have yet to be read again. If that lasts, see the vouched volunteer's log.\(advice)")
+                    "The members have yet to be read again. If that lasts, see the vouched volunteer's log.")
             }
         }
         if !work.isEmpty, !isAttended {
@@ -100,7 +98,7 @@ struct PrivateProgress {
                 ownVolunteer == .overdue
                 ? "This node has yet to \(tasks). If that lasts, it cannot reach Bluesky: see its log."
                 : "Only a volunteer that you vouch for may \(tasks), and none is running. Run "
-                    + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust.\(advice)"
+                    + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust."
             note(.noVouchedVolunteer, accounts: withoutTies, text)
         }
         return waits

@@ -26,7 +26,6 @@ package final class ForwardedCalls: Sendable {
 
     /// An incoming call that is being served.
     private struct Serving {
-        let turn: UInt64
         let bytes: Int
         var task: Task<Void, Never>?
     }
@@ -36,8 +35,6 @@ package final class ForwardedCalls: Sendable {
         var last: UInt64 = .random(in: 0...(.max / 2))
         var waiting: [CallNumber: Waiting] = [:]
         var served: [Served: Serving] = [:]
-        /// Distinguishes calls with the same number. After a restart, an older program numbers its calls from 1 again.
-        var turn: UInt64 = 0
         /// Total body size of the calls being served.
         var servedBytes = 0
         var responder: (any ForwardedCallResponding)?
@@ -154,36 +151,23 @@ package final class ForwardedCalls: Sendable {
         answer: @escaping @Sendable (ForwardedAnswer) -> Void
     ) {
         let key = Served(node: node, number: number)
-        let (responder, turn, old) = state.withLock {
-            state -> ((any ForwardedCallResponding)?, UInt64, Task<Void, Never>?) in
-            guard let responder = state.responder, state.served.count < Self.limit,
+        let responder: (any ForwardedCallResponding)? = state.withLock { state in
+            guard let responder = state.responder, state.served[key] == nil, state.served.count < Self.limit,
                 state.servedBytes + call.body.count <= Self.byteLimit
-            else { return (nil, 0, nil) }
-            let old = state.served.removeValue(forKey: key)
-            state.turn += 1
-            state.served[key] = Serving(turn: state.turn, bytes: call.body.count)
-            state.servedBytes += call.body.count - (old?.bytes ?? 0)
-            return (responder, state.turn, old?.task)
+            else { return nil }
+            state.served[key] = Serving(bytes: call.body.count)
+            state.servedBytes += call.body.count
+            return responder
         }
         guard let responder else { return answer(.notExecuted) }
-        old?.cancel()
         let task = Task(executorPreference: EventLoopTasks(loops.next())) {
-            let answered = await responder.answer(call)
-            answer(answered)
-            self.forget(key, turn)
+            answer(await responder.answer(call))
+            self.state.withLock { state in
+                if let served = state.served.removeValue(forKey: key) { state.servedBytes -= served.bytes }
+            }
         }
-        state.withLock { state in
-            // It may have ended by now.
-            if state.served[key]?.turn == turn { state.served[key]?.task = task }
-        }
-    }
-
-    private func forget(_ key: Served, _ turn: UInt64) {
-        state.withLock { state in
-            guard let serving = state.served[key], serving.turn == turn else { return }
-            state.served[key] = nil
-            state.servedBytes -= serving.bytes
-        }
+        // It may have ended by now.
+        state.withLock { $0.served[key]?.task = task }
     }
 
     /// Cancels an incoming call at its sender's request.

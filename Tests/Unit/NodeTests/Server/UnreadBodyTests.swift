@@ -248,22 +248,6 @@ struct UnreadBodyTests {
         calls.lose(at: "n3")
     }
 
-    @Test("a restarted node reuses its call numbers, and its old calls no longer use the budget")
-    func repeatedNumbers() throws {
-        let calls = ForwardedCalls()
-        calls.connect(NeverAnswering())
-        let call = ForwardedCall(
-            method: "POST", path: "/v1/users", headers: [], peer: "192.0.2.1",
-            body: Array(repeating: 0, count: HTTPLimits.usersBody))
-        let id = try #require(CallNumber.take(from: Array(repeating: 1, count: 8))?.0)
-        for _ in 0...ForwardedCalls.byteLimit / HTTPLimits.usersBody {
-            calls.serve(id, from: "n2", call) { answer in
-                if case .notExecuted = answer { Issue.record("it is refused although there is room") }
-            }
-        }
-        calls.lose(at: "n2")
-    }
-
     /// Keeps every call open until it is cancelled.
     private struct NeverAnswering: ForwardedCallResponding {
         func answer(_ call: ForwardedCall) async -> ForwardedAnswer {
