@@ -85,15 +85,7 @@ final class WorkJournal: Sendable {
     private static func readJob(at client: ClusterClient) async -> DatedProgress? {
         let turn = await client.turns.betweenPolls()
         defer { turn.finish() }
-        return await withTaskGroup(of: DatedProgress?.self) { group in
-            group.addTask { try? await client.datedProgress() }
-            group.addTask {
-                try? await Task.sleep(for: .seconds(1))
-                return nil
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
-        }
+        return try? await withDeadline(seconds: 1) { try await client.datedProgress() }
     }
 
     // MARK: Lines

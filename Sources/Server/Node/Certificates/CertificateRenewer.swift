@@ -87,13 +87,3 @@ struct CertificateRenewer: ServiceLifecycle.Service {
         return contents
     }
 }
-
-/// Runs `body`, and cancels it on graceful shutdown.
-func cancelWhenGracefulShutdown(_ body: @escaping @Sendable () async -> Void) async {
-    await withTaskGroup(of: Void.self) { group in
-        group.addTask { await body() }
-        group.addTask { try? await gracefulShutdown() }
-        await group.next()
-        group.cancelAll()
-    }
-}

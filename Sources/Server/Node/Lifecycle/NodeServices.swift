@@ -165,13 +165,7 @@ struct NodeServices: ServiceLifecycle.Service {
             }
             group.addTask { try await gracefulShutdown() }
             // The first task to finish decides: a fault throws, a shutdown returns.
-            while let ended = await group.nextResult() {
-                if case .failure(let error) = ended {
-                    group.cancelAll()
-                    throw error
-                }
-                break
-            }
+            try await group.next()
             group.cancelAll()
         }
         await host.drain()

@@ -32,7 +32,7 @@ package actor CoordinatorHost: CallPerforming {
     private nonisolated let loop = NodeThreads.coordinator
     /// Peers can send messages before ``start()``. They wait here until then.
     private nonisolated let mailbox = Mailbox<Message>(waitsForConsumer: true)
-    private nonisolated let requests = RequestCounter()
+    private nonisolated let requests: Atomic<UInt64> = Atomic(0)
     private nonisolated let clock: any NodeClock
     private let log: LogWriter
     private let appliers: [ShardID: ShardApplier]
@@ -76,7 +76,7 @@ package actor CoordinatorHost: CallPerforming {
     // MARK: Requests
 
     package nonisolated func perform(_ request: Submission) async -> Result<AnyServed, Refusal> {
-        let id = requests.next()
+        let id = RequestID(rawValue: requests.wrappingAdd(1, ordering: .relaxed).newValue)
         return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 deliver(.request(id, request, continuation))
