@@ -52,9 +52,7 @@ package final class BackupReader {
     ///
     /// - Returns: the file's size.
     /// - Throws: ``BackupError`` or the error of `take`. The caller must then discard all chunks.
-    func shards<Failure: Error>(
-        _ take: (_ shard: Int, _ chunk: [UInt8]) throws(Failure) -> Void
-    ) throws -> Int {
+    func shards(_ take: (_ shard: Int, _ chunk: [UInt8]) throws(BackupError) -> Void) throws(BackupError) -> Int {
         for shard in 1...manifest.shards {
             let part = try Self.header(of: stream, &hash, &bytes)
             guard part.name == BackupPart.shard(shard) else {
@@ -85,13 +83,7 @@ package final class BackupReader {
     /// - Returns: its manifest and size.
     package static func check(_ path: String) throws(BackupError) -> (manifest: Backup, bytes: Int) {
         let reader = try BackupReader(path: path)
-        do {
-            return (reader.manifest, try reader.shards { (_, _) in })
-        } catch let error as BackupError {
-            throw error
-        } catch {
-            throw .damaged(file: path, detail: "\(error)")
-        }
+        return (reader.manifest, try reader.shards { _, _ in })
     }
 
     private func damaged(_ detail: String) -> BackupError { .damaged(file: stream.path, detail: detail) }

@@ -175,12 +175,9 @@ package enum Restore {
                 hardState: LogWrite.HardState(term: term, vote: 0, commit: index), baseIndex: index, baseTerm: term,
                 configuration: voters)
         }
-        let facts = Founding.facts(
-            node: node, cluster: registry.cluster, shards: registry.shardCount, replicas: registry.replicationFactor,
-            placement: registry.secrets.placement, tombstone: registry.secrets.tombstone)
         let state = LogWrite.RegistryState(applied: registryIndex, bytes: registry.encoded())
         let temporary = folder.log + ".part"
-        try write(facts, groups, state, into: temporary)
+        try write(Founding.facts(of: node, in: registry), groups, state, into: temporary)
         try PageChecksums.moveDatabase(temporary, to: folder.log)
     }
 

@@ -68,11 +68,6 @@ package struct NodeCertificate: Sendable {
     }
 }
 
-extension CertificateAuthority {
-    /// The authority's certificate as an NIOSSL trust root.
-    package func forTLS() throws -> NIOSSLCertificate { try certificate.forTLS() }
-}
-
 extension Certificate {
     /// The certificate in NIOSSL's type.
     package func forTLS() throws -> NIOSSLCertificate {

@@ -118,6 +118,12 @@ enum Founding {
         return values.map { ($0.0.rawValue, $0.1) }
     }
 
+    static func facts(of node: NodeID, in registry: Registry) -> [(key: String, value: String)] {
+        facts(
+            node: node, cluster: registry.cluster, shards: registry.shardCount, replicas: registry.replicationFactor,
+            placement: registry.secrets.placement, tombstone: registry.secrets.tombstone)
+    }
+
     private static func read(
         _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, known: IdentityFile?
     ) throws -> StoredNodeState {
@@ -185,6 +191,17 @@ enum Founding {
             if more.isEmpty { return records }
             records += more
         }
+    }
+}
+
+extension NodeLog {
+    /// Begins the log of a node that the cluster has admitted. The node uses the image until its own replica of the
+    /// registry has caught up.
+    func found(as node: NodeID, replica: ReplicaID, of registry: Registry, image: [UInt8]) throws {
+        try found(
+            values: Founding.facts(of: node, in: registry),
+            groups: [LogCodec.created(.registry, replica: replica, generation: 0)])
+        try write([LogWrite(group: LogCodec.group(.registry), registryState: .init(applied: 0, bytes: image))])
     }
 }
 

@@ -66,18 +66,7 @@ package enum JoiningFolder {
             CertificateFolder.Contents(
                 authority: Certificate(der: registry.secrets.authorityCertificate),
                 node: NodeCertificate(certificate: welcome.certificate, key: key)))
-        try log.found(
-            values: Founding.facts(
-                node: node, cluster: registry.cluster, shards: registry.shardCount,
-                replicas: registry.replicationFactor, placement: registry.secrets.placement,
-                tombstone: registry.secrets.tombstone),
-            groups: [LogCodec.created(.registry, replica: replica, generation: 0)])
-        // The node uses this image until its own registry replica has caught up.
-        try log.write([
-            LogWrite(
-                group: LogCodec.group(.registry),
-                registryState: LogWrite.RegistryState(applied: 0, bytes: welcome.image))
-        ])
+        try log.found(as: node, replica: replica, of: registry, image: welcome.image)
     }
 
     /// Delays between join attempts, half a minute in total. A join fails temporarily during an election, or when many

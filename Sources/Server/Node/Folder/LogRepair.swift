@@ -137,13 +137,7 @@ struct LogRepair {
         let temporary: String = folder.log + ".part"
         func writeLog() throws {
             let log = try NodeLog(path: temporary)
-            try log.found(
-                values: Founding.facts(
-                    node: node, cluster: registry.cluster, shards: registry.shardCount,
-                    replicas: registry.replicationFactor, placement: registry.secrets.placement,
-                    tombstone: registry.secrets.tombstone),
-                groups: [LogCodec.created(.registry, replica: replica, generation: 0)])
-            try log.write([LogWrite(group: LogCodec.group(.registry), registryState: .init(applied: 0, bytes: image))])
+            try log.found(as: node, replica: replica, of: registry, image: image)
             // The same old copy may have been repaired before. Unlike its counter, the replica's id has grown since.
             let starts = max((identity.starts ?? 0) + Self.skippedStarts, replica.rawValue * Self.skippedStarts)
             try log.setStarts(String(starts))

@@ -89,7 +89,7 @@ package final class StoppedNode {
     /// - Returns: the response body of `POST /v1/operators`. The token works once the change is committed.
     package func create(_ name: String) throws -> [UInt8] {
         guard Registry.Operator.isName(name) else {
-            throw RefusedChange(.conflict("an operator's name is \(JSONStringRule.operatorName.meaning)"))
+            throw Refusal.conflict("an operator's name is \(JSONStringRule.operatorName.meaning)")
         }
         let token = OperatorToken(for: name)
         try keep(.create(name: name, token.hash))
@@ -102,16 +102,9 @@ package final class StoppedNode {
     }
 
     private func keep(_ change: OperatorChange) throws {
-        if let refusal = registry.preview(change, at: SystemClock().now().wall) { throw RefusedChange(refusal) }
+        if let refusal = registry.preview(change, at: SystemClock().now().wall) { throw refusal }
         try kept.write(try kept.read() + [change])
     }
-}
-
-/// A change of operators that the node would refuse.
-struct RefusedChange: Error, CustomStringConvertible {
-    let description: String
-
-    init(_ refusal: Refusal) { description = "\(refusal)" }
 }
 
 /// The queue of operator changes in a stopped node's folder. It stores only hashes of secrets.

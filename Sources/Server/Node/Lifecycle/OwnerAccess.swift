@@ -69,7 +69,7 @@ struct OwnerAccess: Service {
                 case .failure(let refusal):
                     environment.logger.error(
                         "a queued operator change was refused: \(change)",
-                        metadata: ["reason": "\(RefusedChange(refusal))"])
+                        metadata: ["reason": "\(refusal)"])
                 }
                 try kept.write(Array(try kept.read().dropFirst()))
             }

@@ -65,11 +65,7 @@ struct NodeNetwork {
         }
         secrets.placement = found.keys.placement
         secrets.tombstone = found.keys.tombstone
-        var random = SystemRandomNumberGenerator()
-        secrets.gossip = [
-            ClusterSecrets.GossipKey(
-                number: 1, bytes: (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) })
-        ]
+        secrets.gossip = [ClusterSecrets.GossipKey(number: 1, bytes: .secret(count: 32))]
         return NodeNetwork(
             network: network, port: port, key: certificates.node.key.publicKey.fingerprint, secrets: secrets,
             isAlone: (registry?.members.count ?? 1) <= 1)

@@ -79,7 +79,7 @@ struct TLSTests {
         let now = Date()
         let authority = try CertificateAuthority.found(cluster: "test", now: now)
         let node = try authority.issue(node: "n1", hosts: [], now: now).forTLS()
-        let root = try authority.forTLS()
+        let root = try authority.certificate.forTLS()
         return (root, HTTPServerConfiguration.tls(certificates: [node.certificate], key: node.key))
     }
 
