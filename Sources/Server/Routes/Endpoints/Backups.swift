@@ -64,14 +64,7 @@ extension Endpoints {
     }
 
     private func datasetNumbers(_ call: Call) async throws -> [String: Int] {
-        var numbers: [String: Int] = [:]
-        var after = ""
-        while true {
-            let page = try await call.run(QueryCall.datasets(after: after, limit: ShardMessages.Limits.datasets))
-            for record in page.records { numbers[record.name.text] = record.id.rawValue }
-            guard page.hasMore, let last = page.records.last else { return numbers }
-            after = last.name.text
-        }
+        try await access(call).allRecords(patiently: false).reduce(into: [:]) { $0[$1.name.text] = $1.id.rawValue }
     }
 
     private func snapshot(of shard: ShardID, _ call: Call) async throws

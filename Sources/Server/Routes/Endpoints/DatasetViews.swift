@@ -21,10 +21,11 @@ extension Endpoints {
         ]
     }
 
-    private func pace(of name: DatasetName, _ call: Call) async throws -> DatasetPace {
+    /// An export begins with this too, so that a shard that cannot answer fails the call before its stream starts.
+    func pace(of name: DatasetName, _ call: Call) async throws -> DatasetPace {
         let record: DatasetRecord = try await access(call).record(named: name)
         guard case let progress?? = try await access(call).progress(of: [record]).first else {
-            throw HTTPProblem.unavailable("The dataset has just been replaced or deleted.")
+            throw Self.replacedMeanwhile
         }
         return DatasetPace(record: record, progress: progress, access: access(call))
     }

@@ -37,7 +37,7 @@ extension Endpoints {
             Route(custom: ListDatasetRows.self, handler: listRows),
             Route(custom: ExportDatasetGraph.self) { operation, call in
                 let format: GraphFormat = operation.format ?? .graphml
-                let record: DatasetRecord = try await readable(operation.name, call).record
+                let record: DatasetRecord = try await pace(of: operation.name, call).record
                 var graph = FollowGraph(of: record, asOf: operation.asOf, with: access(call))
                 graph.isWithin = operation.within
                 graph.columns =
@@ -52,7 +52,7 @@ extension Endpoints {
             },
             Route(custom: ExportDatasetChanges.self) { operation, call in
                 let format: TableFormat = operation.format ?? .csv
-                let record: DatasetRecord = try await readable(operation.name, call).record
+                let record: DatasetRecord = try await pace(of: operation.name, call).record
                 let changes = try await DatasetChanges(of: record, since: operation.since, with: access(call))
                 return .stream(format.contentType) { try await changes.write(format, to: $0) }
             },
@@ -206,25 +206,16 @@ extension Endpoints {
         return dataset
     }
 
-    /// Checks that all shards of a dataset answer before a stream starts. Later, an error could not be reported
-    /// clearly.
-    private func readable(_ name: DatasetName, _ call: Call) async throws -> (record: DatasetRecord, rows: Int) {
-        let record: DatasetRecord = try await access(call).record(named: name)
-        guard case let progress?? = try await access(call).progress(of: [record]).first else {
-            throw Self.replacedMeanwhile
-        }
-        return (record, progress.rows)
-    }
-
-    private static let replacedMeanwhile: HTTPProblem = .unavailable("The dataset has just been replaced or deleted.")
+    static let replacedMeanwhile: HTTPProblem = .unavailable("The dataset has just been replaced or deleted.")
 
     private func export(_ operation: ExportDataset, _ call: Call) async throws -> Answer {
         let format: TableFormat = operation.format ?? .csv
         var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         filter.notContacted = operation.notContacted
-        let (record, count) = try await readable(operation.name, call)
+        let dataset: DatasetPace = try await pace(of: operation.name, call)
+        let record: DatasetRecord = dataset.record
         try await access(call).require(filter, fits: record)
-        if format == .xlsx, !filter.leavesRowsOut, count >= TableLimits.sheetRows {
+        if format == .xlsx, !filter.leavesRowsOut, dataset.progress.rows >= TableLimits.sheetRows {
             throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
         }
         let rows = DatasetRows(of: record, with: access(call))

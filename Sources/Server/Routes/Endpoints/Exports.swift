@@ -27,11 +27,14 @@ extension Endpoints {
             return try await exportRelations(operation, call, as: NDJSONExport { $1.write(edge: $0) })
         case (.relations, .csv): return try await exportRelations(operation, call, as: CSVExport.relations)
         case (.relations, .graphml): return try await exportRelations(operation, call, as: GraphML())
-        case (.follows, .ndjson): return try await exportFollows(operation, call, as: .ndjson)
-        case (.follows, .csv): return try await exportFollows(operation, call, as: .csv)
-        case (.follows, .graphml): return try await exportFollows(operation, call, as: .graphml)
-        case (.accounts, .ndjson): return try await exportAccounts(operation, call, as: .ndjson)
-        case (.accounts, .csv): return try await exportAccounts(operation, call, as: .csv)
+        case (.follows, _):
+            let written: GraphFormat = format == .csv ? .csv : format == .ndjson ? .ndjson : .graphml
+            let graph: FollowGraph = try await graph(for: operation, call)
+            return .stream(written.contentType) { try await graph.write(written, to: $0) }
+        case (.accounts, .ndjson), (.accounts, .csv):
+            let written: TableFormat = format == .csv ? .csv : .ndjson
+            let graph: FollowGraph = try await graph(for: operation, call)
+            return .stream(written.contentType) { try await graph.writeAccounts(asCSV: written == .csv, to: $0) }
         }
     }
 
@@ -74,16 +77,6 @@ extension Endpoints {
         }
         if later.contains(where: { $1 != .dmcheck }), try await !hasUsers(.dmcheck) { return later }
         return [(.first, .dmcheck)] + later
-    }
-
-    private func exportFollows(_ operation: Export, _ call: Call, as format: GraphFormat) async throws -> Answer {
-        let graph = try await graph(for: operation, call)
-        return .stream(format.contentType) { try await graph.write(format, to: $0) }
-    }
-
-    private func exportAccounts(_ operation: Export, _ call: Call, as format: TableFormat) async throws -> Answer {
-        let graph = try await graph(for: operation, call)
-        return .stream(format.contentType) { try await graph.writeAccounts(asCSV: format == .csv, to: $0) }
     }
 
     private func graph(for operation: Export, _ call: Call) async throws -> FollowGraph {
