@@ -76,7 +76,7 @@ package struct ServiceName: Hashable, Comparable, Sendable, CustomStringConverti
     package static let followers = ServiceName(stored: "followers")
     package static let followings = ServiceName(stored: "followings")
 
-    /// The list that the name suggests; `nil` if it suggests both or neither. Older volunteers go by this rule, so it
+    /// The list that the name suggests; `nil` if it suggests both or neither. Stored services go by this rule, so it
     /// never changes.
     package var direction: Question? {
         func has(_ words: String...) -> Bool { words.contains { text.firstRange(of: $0) != nil } }

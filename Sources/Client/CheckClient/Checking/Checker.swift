@@ -80,10 +80,8 @@ package enum ListDirection: String, Hashable, Sendable, CaseIterable {
 
     /// Derives the direction from a service's name. Fails if the name suggests both or neither.
     package init?(service name: String) {
-        let isFollowers = ["follower", "followed-by", "followedby"].contains { name.contains($0) }
-        let isFollowings = ["following", "follows", "followee", "friends"].contains { name.contains($0) }
-        guard isFollowers != isFollowings else { return nil }
-        self = isFollowers ? .followers : .followings
+        guard let list = ServiceName(name)?.direction else { return nil }
+        self.init(rawValue: list.rawValue)
     }
 }
 

@@ -261,7 +261,7 @@ public enum StreamFormat: String, Hashable, Sendable, CaseIterable {
     /// Comma-separated values with a header.
     case csv
 
-    var contentType: String { self == .csv ? "text/csv" : "application/x-ndjson" }
+    package var contentType: String { self == .csv ? "text/csv" : "application/x-ndjson" }
 }
 
 extension ClusterClient {
@@ -274,14 +274,8 @@ extension ClusterClient {
     public func importUsers<Pieces: AsyncSequence & Sendable>(
         _ pieces: Pieces, format: StreamFormat, mark: Mark?, replaceAccountIDs: Bool = false
     ) async throws(ClientError) -> Verbatim<ImportOutcome> where Pieces.Element == [UInt8] {
-        try await importUsers(
-            pieces, format: format, .importUsers(mark: mark, replaceAccountIDs: replaceAccountIDs))
-    }
-
-    package func importUsers<Pieces: AsyncSequence & Sendable>(
-        _ pieces: Pieces, format: StreamFormat, _ call: Call<ImportOutcome>
-    ) async throws(ClientError) -> Verbatim<ImportOutcome> where Pieces.Element == [UInt8] {
-        try await upload(pieces, as: format.contentType, to: call)
+        try await upload(
+            pieces, as: format.contentType, to: .importUsers(mark: mark, replaceAccountIDs: replaceAccountIDs))
     }
 
     /// Makes a call whose body is a stream.

@@ -14,8 +14,7 @@ struct ReadyCommand: AsyncParsableCommand {
         let environment: [String: String] = ProcessInfo.processInfo.environment
         try local.requireOneCluster(urls: node.url)
         let location: ClusterLocation = ClusterLocation(
-            urls: node.url, authority: node.ca, tokenFile: nil, environment: environment, folder: local.folder,
-            read: { FileManager.default.contents(atPath: $0) })
+            urls: node.url, authority: node.ca, tokenFile: nil, environment: environment, folder: local.folder)
         guard !location.urls.isEmpty else {
             throw CommandFailure("there is no node data in \(local.folder); give its folder with --data, or --url")
         }

@@ -88,7 +88,7 @@ struct UserUpload: Sendable {
                     $0.yield(body)
                     $0.finish()
                 }
-                return try await client.importUsers(pieces, format: .csv, call).value
+                return try await client.upload(pieces, as: StreamFormat.csv.contentType, to: call).value
             }
         }
         sending = (batch.lines, task)

@@ -37,8 +37,7 @@ struct ClusterOptions: ParsableArguments {
         let environment = ProcessInfo.processInfo.environment
         try local.requireOneCluster(urls: node.url)
         let location = ClusterLocation(
-            urls: node.url, authority: node.ca, tokenFile: tokenFile, environment: environment, folder: folder,
-            read: { FileManager.default.contents(atPath: $0) })
+            urls: node.url, authority: node.ca, tokenFile: tokenFile, environment: environment, folder: folder)
         guard let tokenFile = location.tokenFile else {
             throw ValidationError(
                 "there is no operator's token in \(folder); give the founding node's folder with --data, or --url, --ca and "
@@ -181,7 +180,7 @@ package struct ClusterLocation: Hashable, Sendable {
     /// Resolves each value. `read` reads files of the data folder.
     package init(
         urls: [String], authority: String?, tokenFile: String?, environment: [String: String], folder: String,
-        read: (String) -> Data?
+        read: (String) -> Data? = { FileManager.default.contents(atPath: $0) }
     ) {
         func given(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }
         func inFolder(_ name: String) -> String? {

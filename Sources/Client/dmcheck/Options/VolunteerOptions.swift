@@ -89,7 +89,7 @@ struct VolunteerOptions: ParsableArguments {
     private func localNode(_ node: NodeOptions) -> ClusterLocation {
         ClusterLocation(
             urls: node.url, authority: node.ca, tokenFile: nil, environment: ProcessInfo.processInfo.environment,
-            folder: local.folder, read: { FileManager.default.contents(atPath: $0) })
+            folder: local.folder)
     }
 
     private var noNode: ValidationError {

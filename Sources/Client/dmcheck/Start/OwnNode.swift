@@ -13,9 +13,7 @@ struct OwnNode: Sendable {
     }
 
     private var location: ClusterLocation {
-        ClusterLocation(urls: [], authority: nil, tokenFile: nil, environment: [:], folder: folder) {
-            FileManager.default.contents(atPath: $0)
-        }
+        ClusterLocation(urls: [], authority: nil, tokenFile: nil, environment: [:], folder: folder)
     }
 
     func client(_ credential: Credential, patienceSeconds: Double? = nil, connections: Int = 8) throws -> ClusterClient

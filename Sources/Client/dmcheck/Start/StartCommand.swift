@@ -176,8 +176,10 @@ struct StartCommand: AsyncParsableCommand {
         if let publicURL, StartSettings.publicAddress(publicURL) == nil {
             throw ValidationError("--public-url takes \(StartSettings.publicRule).")
         }
-        if let name, !StartSettings.isLabel(name) { throw ValidationError("--name is \(StartSettings.labelRule).") }
-        if let zone, !StartSettings.isZone(zone) { throw ValidationError("--zone is \(StartSettings.labelRule).") }
+        if let name, !NodeConfiguration.isName(name) {
+            throw ValidationError("--name is \(NodeConfiguration.nameRule).")
+        }
+        if let zone, !StartSettings.isZone(zone) { throw ValidationError("--zone is \(NodeConfiguration.nameRule).") }
         for (option, value, range) in [
             ("--weight", weight, CommonLimits.weights), ("--shards", shards, CommonLimits.shardCounts),
             ("--replicas", replicas, CommonLimits.replicaCounts), ("--memory", memory, CommonLimits.memoryBudgets),

@@ -69,7 +69,7 @@ package struct StartSettings: Hashable, Sendable {
         ]
         if let file { providers.append(try await Self.provider(file)) }
         let reader = SettingsReader(reader: ConfigReader(providers: providers))
-        name = try await reader.text("name") ?? Self.name(ofHost: hostName)
+        name = try await reader.text("name") ?? NodeConfiguration.name(ofHost: hostName)
         http = try await reader.text("http") ?? "127.0.0.1:7480"
         httpCertificate = try await reader.text("httpCertificate")
         httpKey = try await reader.text("httpKey")
@@ -98,8 +98,10 @@ package struct StartSettings: Hashable, Sendable {
         let folders: DefaultFolder = DefaultFolder(environment: environment)
         let usual: String = isConsole ? folders.forConsole : folders.found
         data = try await reader.text("data") ?? (isPersonal ? usual : DefaultFolder.local)
-        guard Self.isLabel(name) else { throw CommandFailure("name is '\(name)'; give \(Self.labelRule)") }
-        guard Self.isZone(zone) else { throw CommandFailure("zone is '\(zone)'; give \(Self.labelRule)") }
+        guard NodeConfiguration.isName(name) else {
+            throw CommandFailure("name is '\(name)'; give \(NodeConfiguration.nameRule)")
+        }
+        guard Self.isZone(zone) else { throw CommandFailure("zone is '\(zone)'; give \(NodeConfiguration.nameRule)") }
     }
 
     private static func provider(_ file: String) async throws -> any ConfigProvider {
@@ -180,11 +182,8 @@ private struct SettingsReader {
 }
 
 extension StartSettings {
-    /// Whether `text` is a valid node or zone name.
-    static func isLabel(_ text: String) -> Bool { NodeConfiguration.isName(text) }
-
     /// Whether `text` is a valid zone. An empty zone is allowed.
-    static func isZone(_ text: String) -> Bool { text.isEmpty || isLabel(text) }
+    static func isZone(_ text: String) -> Bool { text.isEmpty || NodeConfiguration.isName(text) }
 
     /// The allowed values of `--expect`. At founding every node asks every other, so a large cluster is founded small
     /// and then grows.
@@ -199,8 +198,6 @@ extension StartSettings {
         try HostPort(text) ?? address(text.contains(":") ? text : "\(text):\(port)", "join")
     }
 
-    static let labelRule = NodeConfiguration.nameRule
-
     static let publicRule: String = "https://HOST[:PORT], without a path"
 
     /// Tokens are sent there, so plain HTTP is for loopback only.
@@ -208,8 +205,6 @@ extension StartSettings {
         guard let address = WebAddress(text), address.base == address.origin else { return nil }
         return text.hasPrefix("https:") || InternetAddress.isLoopback(host: address.host[...]) ? address : nil
     }
-
-    static func name(ofHost host: String) -> String { NodeConfiguration.name(ofHost: host) }
 
     /// Builds the node's configuration.
     ///
@@ -226,18 +221,8 @@ extension StartSettings {
             insecureHTTP: insecureHTTP, join: members, joinToken: try joinToken())
         try addFounding(to: &configuration)
         configuration.memory = memory
-        if let blueskyURL, !blueskyURL.isEmpty {
-            guard let address = WebAddress(blueskyURL) else {
-                throw CommandFailure("blueskyURL is '\(blueskyURL)'; write it as \(WebAddress.rule)")
-            }
-            configuration.bluesky = address
-        }
-        if let blueskyLinkURL, !blueskyLinkURL.isEmpty {
-            guard let address = WebAddress(blueskyLinkURL) else {
-                throw CommandFailure("blueskyLinkURL is '\(blueskyLinkURL)'; write it as \(WebAddress.rule)")
-            }
-            configuration.shortLinks = address
-        }
+        configuration.bluesky = try Self.webAddress(blueskyURL, "blueskyURL") ?? .bluesky
+        configuration.shortLinks = try Self.webAddress(blueskyLinkURL, "blueskyLinkURL") ?? .blueskyLinks
         configuration.hasOwnVolunteer = work == .allWork
         configuration.publicURL = try publicURL.map {
             guard let address = Self.publicAddress($0) else {
@@ -298,6 +283,14 @@ extension StartSettings {
             throw ValidationError("--insecure-http uses no certificate; leave out either it or --http-certificate")
         }
         return PublicCertificate.Files(certificate: httpCertificate, key: httpKey)
+    }
+
+    private static func webAddress(_ text: String?, _ key: String) throws -> WebAddress? {
+        guard let text, !text.isEmpty else { return nil }
+        guard let address = WebAddress(text) else {
+            throw CommandFailure("\(key) is '\(text)'; write it as \(WebAddress.rule)")
+        }
+        return address
     }
 
     private static func address(_ text: String, _ key: String) throws -> HostPort {
