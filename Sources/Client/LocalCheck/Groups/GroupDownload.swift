@@ -178,8 +178,8 @@ final class GroupDownload {
         if let agreed = try await confirmCost() { reading.allowance = agreed }
         progress.begin(at: start)
 
-        let handlers: [sig_t?] = StopSignal.numbers.map { signal($0) { _ in endAtOnce() } }
-        defer { for (number, handler) in zip(StopSignal.numbers, handlers) { signal(number, handler) } }
+        let restoreSignals: () -> Void = StopSignal.handle { _ in endAtOnce() }
+        defer { restoreSignals() }
         try await sideBySide(excepted) { [progress] _, part, reading in
             try await part.resume(&reading)
             while let page = try await part.readPage(with: &reading, as: PageForm()) { progress.add(page.entries) }

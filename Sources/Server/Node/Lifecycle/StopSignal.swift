@@ -12,9 +12,16 @@ package enum StopSignal {
 
     /// Lets these signals end the process while `body` waits. The first process of a container would ignore them.
     static func exitingAtOnce<Result>(if isWanted: Bool, _ body: () async throws -> Result) async rethrows -> Result {
-        let before: [(Int32, sig_t?)] = isWanted ? numbers.map { ($0, signal($0) { _ in _exit(0) }) } : []
-        defer { for (number, handler) in before { signal(number, handler) } }
+        guard isWanted else { return try await body() }
+        let restore: () -> Void = handle { _ in _exit(0) }
+        defer { restore() }
         return try await body()
+    }
+
+    /// Installs a handler for these signals. Returns a function that puts the earlier ones back.
+    package static func handle(with handler: @escaping @convention(c) (Int32) -> Void) -> () -> Void {
+        let before: [(Int32, sig_t?)] = numbers.map { ($0, signal($0, handler)) }
+        return { for (number, earlier) in before { signal(number, earlier) } }
     }
 
     private static var isHangUpIgnored: Bool {
