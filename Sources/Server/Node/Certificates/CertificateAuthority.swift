@@ -57,6 +57,10 @@ package struct CertificateAuthority: Sendable {
         guard key.publicKey == certificate.publicKey else { throw CertificateMismatch() }
     }
 
+    init(in secrets: ClusterSecrets) throws {
+        try self.init(certificateDER: secrets.authorityCertificate, keyDER: secrets.authorityKey)
+    }
+
     /// The cluster id in the certificate; empty if it has none.
     package var cluster: String {
         let name = certificate.commonName
@@ -107,11 +111,7 @@ extension ClusterSecrets.Authority {
         after secrets: ClusterSecrets, isCompromised: Bool, at time: Timestamp
     ) -> ClusterSecrets.Authority? {
         let now = Date(timeIntervalSince1970: Double(time.onCalendar.milliseconds) / 1000)
-        guard
-            let present = try? CertificateAuthority(
-                certificateDER: secrets.authorityCertificate, keyDER: secrets.authorityKey),
-            let next = try? present.successor(now: now)
-        else { return nil }
+        guard let next = try? CertificateAuthority(in: secrets).successor(now: now) else { return nil }
         return ClusterSecrets.Authority(
             certificate: next.authority.certificate.der, key: next.authority.key.der,
             crossCertificate: isCompromised ? [] : next.crossCertificate.der)

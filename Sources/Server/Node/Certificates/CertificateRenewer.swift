@@ -68,8 +68,7 @@ struct CertificateRenewer: ServiceLifecycle.Service {
             try certificates.store(contents)
             logger.warning("the certificates were damaged or missing, so they are written again")
         }
-        let authority = try CertificateAuthority(
-            certificateDER: secrets.authorityCertificate, keyDER: secrets.authorityKey)
+        let authority = try CertificateAuthority(in: secrets)
         let chain = try secrets.crossCertificates(validAt: now)
         if let end = secrets.formerAuthorityEnd(after: now) {
             logger.warning("\(Wording.formerAuthority(endsAt: end))")

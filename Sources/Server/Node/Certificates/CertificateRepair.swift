@@ -33,10 +33,7 @@ struct CertificateRepair {
         // Until the registry stores an authority, no client can know one.
         let secrets: ClusterSecrets? = registry.flatMap { $0.secrets.authorityKey.isEmpty ? nil : $0.secrets }
         let authority: CertificateAuthority =
-            try secrets.map {
-                try CertificateAuthority(certificateDER: $0.authorityCertificate, keyDER: $0.authorityKey)
-            }
-            ?? .found(cluster: cluster, now: Date())
+            try secrets.map(CertificateAuthority.init(in:)) ?? .found(cluster: cluster, now: Date())
         let certificate = try authority.issue(for: key.publicKey, node: node.description, hosts: hosts, now: Date())
         try files.removeAuthorityKey()
         try files.store(

@@ -43,8 +43,7 @@ package struct JoinHandler: Sendable {
         case .failure(let refusal): throw await explained(JoinRefusal(refusal))
         }
         let registry = try Registry(encoded: image)
-        let authority = try CertificateAuthority(
-            certificateDER: registry.secrets.authorityCertificate, keyDER: registry.secrets.authorityKey)
+        let authority = try CertificateAuthority(in: registry.secrets)
         let certificate = try authority.issue(for: key, node: request.node, hosts: request.hosts, now: Date())
         return JoinAnswer(
             cluster: registry.cluster, certificate: Base64URL.encode(certificate.der),

@@ -71,12 +71,6 @@ package enum PlainWords {
         "December",
     ]
 
-    /// The text as one word of a command in a shell.
-    package static func shellWord(_ text: String) -> String {
-        let isPlain: Bool = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-".contains($0)) }
-        return isPlain ? text : "'\(text.replacing("'", with: #"'\''"#))'"
-    }
-
     /// What a platform charges for so many accounts.
     static func price(of accounts: Int, on platform: Platform) -> String {
         let cents: Int = accounts * platform.definition.terms.centsPerUser

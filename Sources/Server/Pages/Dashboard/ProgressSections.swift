@@ -195,7 +195,7 @@ struct ProgressSections {
                 .button("Reinstate", call: "POST /v1/clients/\(client)/reinstate", about: "volunteer \(client)"))
         case .network: return Self.advice(id, "\(who). \(wait.text ?? "")")
         case .noVolunteer where platform == .x:
-            let folder: String = setup.dataFolder.map { " --data \(PlainWords.shellWord($0))" } ?? ""
+            let folder: String = setup.dataFolder.map { " --data \($0.shellWord)" } ?? ""
             // Reading lists costs more than looking up their owners, but `--limit` still bounds the total cost.
             return """
                 <div id="\(id)" class="advice"><p>\(who). X charges \(PlainWords.price(of: 1, on: .x)) for each account that is \

@@ -1,3 +1,4 @@
+import API
 import Pages
 import Testing
 import Values
@@ -18,6 +19,6 @@ struct PageWordsTests {
             ("/Ann's", #"'/Ann'\''s'"#),
         ])
     func folders(folder: String, word: String) {
-        #expect(PlainWords.shellWord(folder) == word)
+        #expect(folder.shellWord == word)
     }
 }
