@@ -97,11 +97,11 @@ const people = [written, refusing, inFile, fresh, onlyFriend];
 const lines = people.map(
   one => `${one.handle},${one === fresh ? "Climate and energy journalist" : "Journalist"},${one === inFile ? "yes" : ""}`,
 );
-writeFileSync(`${folder}/press.csv`, `account,beat,Messaged?\n${lines.join("\n")}\n@on_x,Editor,\n`);
+writeFileSync(`${folder}/press.csv`, `account,beat,Already contacted?\n${lines.join("\n")}\n@on_x,Editor,\n`);
 await ben.go(base);
 await ben.fill("#senders", "me.example, friend.example");
 await ben.choose("#file", `${folder}/press.csv`);
-await ben.shows("#findings", /as contacted according to the column “Messaged\?”/);
+await ben.shows("#findings", /as contacted according to the column “Already contacted\?”/);
 await ben.click("#agreed");
 await ben.click("#start");
 await ben.shows("#noVolunteer-x", /dmcheck work --checker x .*--data \//);
