@@ -125,6 +125,18 @@ package struct FileState: Hashable, Sendable {
 
 /// A file that holds a secret.
 package enum SecretFile {
+    /// Makes the user's own token for a platform private, if the whole machine can read it. A cluster's secrets are only
+    /// warned of, because a container or a service may read the same file as another user.
+    package static func protect(_ path: String) {
+        var status = stat()
+        if stat(path, &status) == 0, isExposed(status), status.st_uid == geteuid(), status.st_mode & 0o004 != 0,
+            chmod(path, status.st_mode & 0o700) == 0
+        {
+            Terminal.printError("dmcheck: others could read the token in \(path); now only you can")
+        }
+        warnIfExposed(path)
+    }
+
     /// Warns about a token's file that others can read.
     package static func warnIfExposed(_ path: String) {
         var status = stat()

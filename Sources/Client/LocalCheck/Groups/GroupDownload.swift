@@ -95,7 +95,7 @@ final class GroupDownload {
         if platform.definition.terms.needsToken {
             guard let file = source.checkerTokenFile else { throw CommandFailure(platform.tokenAdvice) }
             _ = try XTokenFile(path: file).read()
-            SecretFile.warnIfExposed(file)
+            SecretFile.protect(file)
         }
         let addresses = PlatformAddresses()
         let rate: Int? = try addresses.rate(of: platform)

@@ -62,7 +62,7 @@ struct CheckCrew: Sendable {
         }
         if platforms.contains(where: { $0.definition.terms.needsToken }), let path = plan.source.checkerTokenFile {
             _ = try XTokenFile(path: path).read()
-            SecretFile.warnIfExposed(path)
+            SecretFile.protect(path)
         }
     }
 

@@ -128,7 +128,7 @@ struct WorkCommand: AsyncParsableCommand {
         try confirmCost()
         let access = try await volunteer.open(node)
         let choice: CheckerChoice = checker ?? .platform(.bluesky)
-        if let checkerTokenFile { SecretFile.warnIfExposed(checkerTokenFile) }
+        if let checkerTokenFile { SecretFile.protect(checkerTokenFile) }
         let checker = try choice.checker(environment: environment, tokenFile: checkerTokenFile)
         do {
             try await work(access, with: checker, choice)
