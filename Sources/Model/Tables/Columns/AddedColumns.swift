@@ -107,7 +107,12 @@ struct AddedColumns {
     }
 
     func lastingCells(in record: Record) -> LastingCells {
-        let flags = FlagCell(text(.flags, record))
+        // A check renews the answers, so other text that the owner has typed over one moves into the flags.
+        let typed: [String] = [AnswerColumn.verdict, .canWrite].compactMap { column in
+            let cell: String = text(column, record)
+            return cell.isEmpty || cell.hasPrefix("=") || column.word(like: cell) != nil ? nil : cell
+        }
+        let flags = FlagCell((typed + [text(.flags, record)]).filter { !$0.isEmpty }.joined(separator: " "))
         return LastingCells(
             marks: flags.known.intersection(FlagCell.marks), words: flags.otherWords + typedOverReach(in: record),
             joinedAt: text(.joinedAt, record),
