@@ -34,7 +34,8 @@ package struct AddDataset: APIOperation {
     package var keepSource: Bool = false
     @QueryItem(
         .length(1...1000),
-        note: "a column with a date or any word for those who were contacted, besides contactedAt and contacted")
+        note: "a column with a date or any word for those who were contacted, besides contactedAt and contacted, or "
+            + "none; required if a heading such as Messaged has a tick in a row without a contact")
     package var contactedColumn: String? = nil
 
     package init(name: String = "") { self.name = name }

@@ -97,12 +97,15 @@ const people = [written, refusing, inFile, fresh, onlyFriend];
 const lines = people.map(
   one => `${one.handle},${one === fresh ? "Climate and energy journalist" : "Journalist"},${one === inFile ? "yes" : ""}`,
 );
-writeFileSync(`${folder}/press.csv`, `account,beat,Already contacted?\n${lines.join("\n")}\n@on_x,Editor,\n`);
+writeFileSync(`${folder}/press.csv`, `account,beat,Messaged?\n${lines.join("\n")}\n@on_x,Editor,\n`);
 await ben.go(base);
 await ben.fill("#senders", "me.example, friend.example");
 await ben.choose("#file", `${folder}/press.csv`);
-await ben.shows("#findings", /as contacted according to the column “Already contacted\?”/);
+await ben.shows("#findings", /If the column “Messaged\?” says who was contacted/);
 await ben.click("#agreed");
+await until("only the column is missing", () => ben.evaluate(`document.querySelector("#upload-form :invalid")?.id === "contacted-column"`));
+await ben.fill("#contacted-column", "Messaged?");
+await ben.shows("#findings", /as contacted according to the column “Messaged\?”/);
 await ben.click("#start");
 await ben.shows("#noVolunteer-x", /dmcheck work --checker x .*--data \//);
 const secret = "s".repeat(43);
@@ -164,7 +167,8 @@ await showsOnly(ann, ids(offered).slice(0, 25));
 step("deleting says what is forgotten, and “do not contact” outlives the dataset");
 await ann.click("#tab-corrections");
 await ann.click("[data-action=delete]");
-await ann.shows("dialog", /^1 contact and 2 notes will be forgotten/);
+await ann.click("dialog button");
+await ann.shows("dialog", /^Nothing is deleted yet, because .* has 1 contact and 2 notes, which would be lost/);
 await ann.click("dialog button");
 await ann.shows("h1", /^Datasets/);
 await ann.click("nav a[href$=do-not-contact]");

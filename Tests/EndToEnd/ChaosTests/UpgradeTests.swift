@@ -159,7 +159,7 @@ final class UpgradeTests {
 
     /// Nodes of both versions change notes alike.
     private func checkOldNotes(at node: Member) async throws {
-        let file = "handle,did,sent\nnoted.example,did:plc:noted,yes\n"
+        let file = "handle,did,member\nnoted.example,did:plc:noted,yes\n"
         let note = "/v1/datasets/noted/notes/did:plc:noted"
         try await node.call(.PUT, "/v1/datasets/noted?replace=true", csv: file, status: [200, 201])
         try await node.call(.PUT, note, ["contacted": true, "note": "kept"]) { $0["note"] == "kept" }

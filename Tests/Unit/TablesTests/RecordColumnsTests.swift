@@ -67,6 +67,35 @@ struct RecordColumnsTests {
         #expect(try await Self.marks("account,did,markedAt,city\n\(rows)") == [false, false])
     }
 
+    @Test(
+        "other text over a verdict or canWrite stays among the flags",
+        arguments: [
+            ("refused,yes", ["refused"], false), ("dm,stop", ["stop"], false), ("doNotContact,yes", [], true),
+            ("non_dm,yes", [], false),
+        ] as [(String, [String], Bool)])
+    func typedOverAnswer(cells: String, words: [String], isMarked: Bool) async throws {
+        let rows = (0...10).map { "\nb\($0).example,did:plc:b\($0),\($0 == 0 ? cells : "dm,yes"),open,," }
+        let table = try await Table("handle,accountID,verdict,canWrite,why,checkedAt,flags" + rows.joined())
+        let row = try #require(table.rows.first)
+        #expect(row.lasting.words == words && row.unknownFlag == words.first)
+        #expect(row.lasting.marks.contains(.doNotContact) == isMarked)
+    }
+
+    @Test(
+        "a refusal that would mark nobody is an error",
+        arguments: [
+            ("Do not contact", "", true), ("Opted out", "", true), ("Budget", "", false),
+            ("Budget", "a.example (old),x", true), ("Budget", "a.example (old),no", false), ("Budget", "N/A,x", false),
+            ("Budget", "handle,doNotContact", false),
+        ])
+    func lostRefusal(otherSheet: String, row: String, isRefused: Bool) async throws {
+        let table = try await Table("handle,doNotContact\na.example,\nb.example,x\n\(row)")
+        var layout: TableLayout = table.layout
+        layout.notes.otherSheets = [otherSheet]
+        let outcome: Void? = try? RecordColumns.requireEveryRefusal(in: table.rows, of: layout)
+        #expect((outcome == nil) == isRefused)
+    }
+
     @Test("contacted counts like contactedAt, and a date wins over a tick")
     func contacts() async throws {
         let table = try await Table(

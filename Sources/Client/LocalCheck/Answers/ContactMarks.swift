@@ -40,25 +40,24 @@ struct ContactMarks: Sendable {
         if filter.isWorkList, let error = input.unknownFlag { throw error }
         let records = RecordColumns(of: input.layout)
         let deciding: [Int] = records.marks + (filter.notContacted ? records.contacts : [])
-        // If she has recorded no contact here, she may keep them under another heading.
-        let similar: String? =
-            filter.notContacted ? try ContactColumns(of: input.layout).suggestion(in: input.layout) : nil
-        let unread: Int? = similar.flatMap { input.layout.headings.firstIndex(of: $0) }
-        guard !deciding.isEmpty || !records.contacts.isEmpty || unread != nil else { return }
-        var (hasContacts, hasUnreadTicks): (Bool, Bool) = (false, false)
+        let columns = try ContactColumns(of: input.layout)
+        guard filter.isWorkList || !deciding.isEmpty || !records.contacts.isEmpty else { return }
         try await input.forEachBatch(withExcepted: true) { batch in
             let rows: [TableRow] = batch.map(\.table).filter { !$0.isBesideList }
             try records.requireValues(in: rows, columns: deciding)
-            let contacted: [Int] = rows.filter { records.contact(in: $0) != .no }.map(\.line)
-            lines.formUnion(contacted)
-            if !contacted.isEmpty { hasContacts = true }
-            if let unread, rows.contains(where: { $0.tick(in: unread) != .no }) { hasUnreadTicks = true }
+            lines.formUnion(rows.filter { records.contact(in: $0) != .no }.map(\.line))
+            if filter.isWorkList { try RecordColumns.requireEveryRefusal(in: rows, of: input.layout) }
+            guard filter.notContacted else { return }
+            try columns.requireNoUnreadTick(in: rows, of: input.layout) {
+                "if \(TableError.quoted($0)) records your contacts, head it contacted, and otherwise give it a heading "
+                    + "that says something else"
+            }
         }
-        guard let similar, hasUnreadTicks, !hasContacts else { return }
+        guard filter.notContacted, records.contacts.isEmpty, input.markedLines.isEmpty, lines.isEmpty else { return }
         throw TableError(
-            "--not-contacted reads only the columns contactedAt and contacted, and finds no contact there; if "
-                + "\(TableError.quoted(similar)) records your contacts, head it contacted, and otherwise give it a "
-                + "heading that says something else")
+            "--not-contacted would leave nobody out, because the list has no column contactedAt or contacted; give "
+                + "the column of your contacts one of these headings. If you have written to nobody yet, add an "
+                + "empty one, or leave --not-contacted out")
     }
 
     /// Finds the accounts of the lines that are known so far.

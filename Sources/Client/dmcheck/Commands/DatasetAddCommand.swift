@@ -47,7 +47,7 @@ extension DatasetCommand {
         @Option(
             help: ArgumentHelp(
                 "Another column than contactedAt or contacted that says who was contacted. An empty cell, no, false, 0 or - means not contacted.",
-                valueName: "heading"))
+                valueName: "heading|none"))
         var contactedColumn: String?
 
         @OptionGroup var terms: TermOptions

@@ -25,7 +25,7 @@ package struct RecordColumns: Sendable {
         let words: [String] = layout.headings.map(Self.word(in:))
         let own: [Int] = words.indices.filter { $0 != layout.accountColumn }
         func columns(_ names: String...) -> [Int] { own.filter { names.contains(words[$0]) } }
-        let named: [Int] = own.filter { ["donotcontact", "dontcontact"].contains(where: words[$0].hasPrefix) }
+        let named: [Int] = own.filter { Self.isMark(words[$0]) }
         let dates: [Int] = columns("markedat")
         possibleMarks = own.filter { Self.ofPossibleRefusals.contains(words[$0]) }
         headings = layout.headings
@@ -57,6 +57,27 @@ package struct RecordColumns: Sendable {
         }
     }
 
+    /// - Throws: if the file may hold a refusal that marks nobody: on a sheet that is not read, or in a row whose
+    ///   account is unreadable.
+    package static func requireEveryRefusal(in rows: [TableRow], of layout: TableLayout) throws(TableError) {
+        for sheet in layout.notes.otherSheets {
+            guard isMark(word(in: sheet)) || ofPossibleRefusals.contains(word(in: sheet)) else { continue }
+            throw TableError(
+                "the sheet \(TableError.quoted(sheet)) is not read, and may list people who have refused; tick those "
+                    + "in a column doNotContact of your list, and then give that sheet another name", field: "sheet")
+        }
+        for row in rows where row.user == nil && row.lasting.marks.contains(.doNotContact) {
+            let cell: String = row.text(in: layout.accountColumn)
+            // A repeated row of headings has text in the column of marks too.
+            if AccountCell.isPlaceholder(cell.withoutBlanks) || cell == layout.headings[layout.accountColumn] {
+                continue
+            }
+            throw TableError(
+                "row \(row.line) is marked doNotContact, but \(TableError.quoted(cell)) is no account, so another row "
+                    + "or list could offer that person; correct the cell, or empty it if there is no account")
+        }
+    }
+
     /// Gives the mark `doNotContact` to the rows that have it in one of the ``marks``.
     func addMarks(to rows: inout [TableRow]) {
         guard !marks.isEmpty || !possibleMarks.isEmpty else { return }
@@ -68,6 +89,10 @@ package struct RecordColumns: Sendable {
                 rows[index].lasting.unknownWord = row.lasting.unknownWord ?? headings[column]
             }
         }
+    }
+
+    private static func isMark(_ word: String) -> Bool {
+        word.hasPrefix("donotcontact") || word.hasPrefix("dontcontact")
     }
 
     /// The heading without dmcheck's prefix, letter case, spaces and punctuation.

@@ -14,10 +14,13 @@ package struct ContactColumns: Sendable {
     let pair: (time: Int, note: Int?)?
     /// A further column with ticks, which the owner has named.
     let ticks: Int?
+    /// Whether the owner has said which further column has ticks, or that none has.
+    private let isChosen: Bool
 
-    /// - Parameter contactedColumn: the heading of ``ticks``.
+    /// - Parameter contactedColumn: the heading of ``ticks``, or `none`.
     package init(of layout: TableLayout, contactedColumn: String? = nil) throws(TableError) {
         records = RecordColumns(of: layout)
+        isChosen = contactedColumn != nil
         let own: [Int] = layout.headings.indices.filter { $0 != layout.accountColumn }
         /// The heading with the most prefixes is dmcheck's, because it has made way for the others. Next comes the one
         /// that is spelt as dmcheck does.
@@ -37,7 +40,7 @@ package struct ContactColumns: Sendable {
         ticks =
             own.first { layout.headings[$0] == wanted }
             ?? own.first { layout.headings[$0].foldedHeading == wanted.foldedHeading }
-        guard ticks == nil else { return }
+        guard ticks == nil, wanted != "none" else { return }
         let others: String = own.prefix(20).map { TableError.quoted(layout.headings[$0]) }.joined(separator: ", ")
         throw TableError(
             "it has no column \(TableError.quoted(wanted)) beside the accounts; "
@@ -54,14 +57,32 @@ package struct ContactColumns: Sendable {
             ?? records.contact(in: row).time(now: now)
     }
 
-    /// A heading that seems to say who was contacted and is not read as that, to offer as `contactedColumn`.
-    package func suggestion(in layout: TableLayout) -> String? {
-        layout.headings.enumerated().first { column, heading in
-            let words = Set(heading.headingWords.map(String.init))
+    /// The columns whose headings seem to say who was contacted, and that are not read as that.
+    package func candidates(in layout: TableLayout) -> [Int] {
+        layout.headings.indices.filter { column in
+            let words = Set(layout.headings[column].headingWords.map(String.init))
             let isTick: Bool = !words.isDisjoint(with: Self.tickWords) || words.isSuperset(of: ["last", "contact"])
-            return column != layout.accountColumn && !records.all.contains(column)
-                && isTick && words.isDisjoint(with: Self.negations)
-        }?.element
+            return isTick && words.isDisjoint(with: Self.negations)
+                && column != layout.accountColumn && !records.all.contains(column)
+        }
+    }
+
+    /// A heading such as "Sent" may mean a message as well as a parcel. Either guess would give a wrong work list.
+    ///
+    /// - Parameter remedy: what to do about the column with this heading.
+    /// - Throws: if only a tick in one of the ``candidates(in:)`` would keep a row off the work list.
+    package func requireNoUnreadTick(in rows: [TableRow], of layout: TableLayout, remedy: (String) -> String)
+        throws(TableError)
+    {
+        for column in candidates(in: layout) where !isChosen {
+            for row in rows where row.user != nil && row.tick(in: column) != .no {
+                guard row.lasting.marks.isEmpty, records.contact(in: row) == .no else { continue }
+                let heading: String = layout.headings[column]
+                throw TableError(
+                    "row \(row.line) has a tick under \(TableError.quoted(heading)), but only the columns contactedAt "
+                        + "and contacted are read as contacts; \(remedy(heading))", field: "contactedColumn")
+            }
+        }
     }
 
     /// What a preview says about the columns that are read.

@@ -1,3 +1,4 @@
+import API
 import Coding
 import ShardMessages
 import ShardStore
@@ -54,6 +55,11 @@ final class ContactImport {
         let records: RecordColumns = columns.records
         try records.requireValues(
             in: rows, columns: records.marks + records.contacts + [columns.ticks].compactMap(\.self))
+        try RecordColumns.requireEveryRefusal(in: rows, of: layout)
+        try columns.requireNoUnreadTick(in: rows, of: layout) {
+            "if it records your contacts, give --contacted-column \($0.shellWord), and otherwise --contacted-column "
+                + "none (over HTTP: contactedColumn=)"
+        }
         let read: [UploadRow] = try rows.map { row in
             var upload = try UploadRow(row, contact: contact(in: row))
             try upload.cells.keepRemarks(about: row, version: version)

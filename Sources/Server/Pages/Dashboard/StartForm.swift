@@ -55,7 +55,7 @@ struct StartForm {
             <div id="preview" hidden><div class="fields">
             <div><label for="column">Column of accounts</label><select id="column" required></select></div>
             <div><label for="id-column">Column of their ids</label><select id="id-column"></select></div>
-            <div><label for="contacted-column">Column of those already contacted</label><select id="contacted-column"></select></div>
+            <div><label for="contacted-column">Column of contacts, besides “contactedAt” and “contacted”</label><select id="contacted-column"></select></div>
             <div><label for="title">Title</label><input id="title" type="text" maxlength="200" required></div></div>
             <ul id="findings" class="note"></ul>
             <div id="first-rows" class="wide" tabindex="0"></div>

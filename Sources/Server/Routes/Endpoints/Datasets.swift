@@ -160,7 +160,7 @@ extension Endpoints {
                 (preview.columns, preview.column) = (layout.headings, layout.accountColumn + 1)
                 (preview.otherSheets, preview.reading) = (layout.shape.otherSheets, FileReading(layout.notes))
                 let contacts = try ContactColumns(of: layout)
-                preview.contactedColumn = contacts.suggestion(in: layout)
+                preview.contactedColumn = contacts.candidates(in: layout).first.map { layout.headings[$0] }
                 contactHints = contacts.hints(about: layout)
                 campaign.add(rows)
                 try removed?.add(rows, of: layout)

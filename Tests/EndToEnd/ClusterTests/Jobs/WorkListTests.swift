@@ -82,11 +82,35 @@ struct WorkListTests {
             try await office.add("first?replace=true", names)
             let refusals = try await office.call(.GET, "export?what=do-not-contact").text
             #expect(refusals.matches(of: /(h\d).example,,\S+,yes/).map(\.1) == ["h1", "h3"])
+            let lines = try await office.lines("export?what=do-not-contact&format=ndjson")
+            #expect(lines.map { [$0["account"], $0["accountID"]] } == [["h1.example", ""], ["h3.example", ""]])
             #expect(try await office.call(.DELETE, "users/h3.example").headers["X-Dmcheck-Blocked"] == ["true"])
 
             try await office.work(in: &sky)
             try await office.add("third", names)
             #expect(try await office.offered("third") == ["h4.example"])
+        }
+    }
+
+    @Test("a file is refused if it may have a contact or a refusal that would not count")
+    func unreadRecords() async throws {
+        try await run { office, _ in
+            let api = office.node.api
+            for (file, remedy) in [
+                ("handle,Sent,Messaged\nh1.example,no,yes\n", "--contacted-column Messaged"),
+                ("handle,Messaged,contactedAt\nh1.example,,x\nh2.example,x,\n", "row 3 has a tick"),
+                ("handle,doNotContact\nh1.example,\nh1.example (old),x\n", "row 3 is marked doNotContact"),
+            ] {
+                let answer = try await api.raw(
+                    .PUT, "/v1/datasets/unclear", token: api.operatorToken, body: ByteBuffer(string: file))
+                #expect(answer.status == 422 && answer.text.contains(remedy), "\(answer.text)")
+            }
+            let rows = ["h1.example,yes", "h2.example,"]
+            try await office.add("parcels?contactedColumn=none", rows, header: "handle,Sent")
+            #expect(try await office.offered("parcels") == ["h1.example", "h2.example"])
+            try await office.add("letters?contactedColumn=Sent", rows, header: "handle,Sent")
+            #expect(try await office.offered("letters") == ["h2.example"])
+            try await office.add("export", ["h1.example,yes,2026-03-04"], header: "handle,Sent,contactedAt")
         }
     }
 

@@ -3,7 +3,7 @@
 import { ask, attempt, call, find, input, on, part, reveal, tell } from "./api.js";
 import { element, number } from "./common.js";
 import { guardedControls, isInSight, leaveAfter, refresh } from "./live.js";
-import { counted, isolated } from "./words.js";
+import { isolated } from "./words.js";
 
 /** @type {Record<string, (send: (body?: object) => Promise<any>, subject: string, path: string) => Promise<void>>} */
 const actions = {
@@ -42,22 +42,13 @@ const actions = {
     tell(`${number((await send({})).requeued)} answers wait for a new check.`, "done");
   },
   async delete(_, title, path) {
-    const { contacted = 0, notes = 0 } = await call("GET", path);
-    const ticks =
-      `${counted(contacted, "contact")} and ${counted(notes, "note")} will be forgotten.` +
-      (contacted > 0 ? " Other work lists will then offer those people again, unless they were contacted elsewhere." : "");
     const rows = `The rows and columns of “${title}” are erased for good, and its checking stops.`;
-    const stays = element(
-      "p",
-      {},
-      `${rows} What is known about the accounts stays, and so does “do not contact” for those that were found.`,
-    );
-    const hasRecords = contacted + notes > 0;
-    if (!(await (hasRecords ? ask(ticks, "Delete", stays) : ask(stays.textContent, "Delete")))) return;
+    const stays = "What is known about the accounts stays, and so does “do not contact” for those that were found.";
+    if (!(await ask(`${rows} ${stays}`, "Delete"))) return;
     const erase = (/** @type {boolean} */ isForced) => leaveAfter(() => call("DELETE", `${path}?force=${isForced}`), "/");
-    await erase(hasRecords).catch(async error => {
-      // The node also counts the records of rows that have no id yet.
-      if (hasRecords || error.status !== 409) throw error;
+    await erase(false).catch(async error => {
+      // Only the node can count all that would be lost, such as the refusals of rows that have no id yet.
+      if (error.status !== 409) throw error;
       if (await ask(`Nothing is deleted yet, because ${error.reasons?.[0] ?? error.message}.`, "Delete anyway")) await erase(true);
     });
   },

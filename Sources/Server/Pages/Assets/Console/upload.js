@@ -229,17 +229,17 @@ class UploadForm {
     }
     const sentences = [...(this.#source?.remarks ?? []), ...(isChosen && reading ? findings(reading) : [])];
     if (this.#contacted.length === 0) {
-      // Wrong ticks would hide people from every work list, so a heading such as "Sent" is only proposed.
-      const chosen = /contacted/i.test(contactedColumn ?? "") ? contactedColumn : undefined;
-      const offered = columns.filter(Boolean).map(heading => new Option(heading, heading, false, heading === chosen));
-      this.#contacted.replaceChildren(new Option("None", ""), ...offered);
+      // Only she knows what a heading such as "Sent" means, so the form cannot be sent until she has chosen.
+      const first = contactedColumn ? [new Option("Please choose", ""), new Option("None", "none")] : [new Option("None", "")];
+      this.#contacted.replaceChildren(...first, ...columns.filter(Boolean).map(heading => new Option(heading, heading)));
+      this.#contacted.required = Boolean(contactedColumn);
     }
-    if (this.#contacted.value) {
+    if (!this.#contacted.value && contactedColumn) {
+      sentences.push(`If the column “${contactedColumn}” says who was contacted, choose it above. If no column does, choose “None”.`);
+    } else if (!["", "none"].includes(this.#contacted.value)) {
       sentences.push(
         `Rows count as contacted according to the column “${this.#contacted.value}”, unless the cell is empty, no, false, 0 or -.`,
       );
-    } else if (contactedColumn) {
-      sentences.push(`If the column “${contactedColumn}” says whom you have contacted, choose it above.`);
     }
     if (senders) sentences.push(this.#takeSenders(senders));
     if (scale > 1) sentences.push("Only the beginning of this large file has been looked at.");

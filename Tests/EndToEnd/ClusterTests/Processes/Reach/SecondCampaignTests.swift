@@ -15,9 +15,10 @@ extension RealNodes {
             try await RandomWorld.with(seed: 1, accounts: 0) { world in
                 let flags = ["", "unconfirmed", "disputed", "demo", "conditional", ""]
                 let rows = flags.enumerated().map { number, flag in
-                    "p\(number % 5),\(1_000_100 + 100 * (number % 5)),p\(number % 5),dm,2020-01-01T00:00:00Z,\(flag)\n"
+                    "p\(number % 5),\(1_000_100 + 100 * (number % 5)),p\(number % 5),dm,2020-01-01T00:00:00Z,\(flag),\n"
                 }
-                try Self.write("Twitter,accountID,currentName,verdict,checkedAt,flags\n" + rows.joined(), in: world)
+                try Self.write(
+                    "Twitter,accountID,currentName,verdict,checkedAt,flags,contacted\n" + rows.joined(), in: world)
                 // Without a token, the rows keep their answers. A made-up one counts as missing.
                 let run = try await world.run(
                     "check ~/a.csv --max-age 9999d --only dm --not-contacted --json", status: 1)
@@ -72,6 +73,8 @@ extension RealNodes {
                     ("handle,flags\nme.example,refused\n", "--only dm", #"row 2 has the unknown word "refused""#),
                     ("handle,Messaged\nme.example,yes\n", "--not-contacted", #"if "Messaged" records your contacts"#),
                     ("handle,lastContacted,contactedAt\nme.example,yes,\n", "--not-contacted", #"if "lastContacted""#),
+                    ("handle,Angeschrieben\nme.example,ja\n", "--not-contacted", "has no column contactedAt"),
+                    ("handle,flags\nme.example,\nme.example (old),doNotContact\n", "--only dm", "row 3 is marked"),
                 ] {
                     try Self.write(text, in: world)
                     #expect(try await world.run("check ~/a.csv \(option)", status: 1).said.contains(cause))

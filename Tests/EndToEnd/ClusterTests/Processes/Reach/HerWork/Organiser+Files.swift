@@ -76,7 +76,8 @@ extension Organiser {
     /// Without an output file, only an unknown word may keep her from the list, and nobody may be missing from it.
     func makeWorkList(of name: String, into output: String? = nil) async throws {
         let source: OwnersTable = try table(name)
-        let notContacted: Bool = chance()
+        // The option is refused for a table that records no contacts.
+        let notContacted: Bool = chance() && !(source.columns("contactedAt") + source.columns("contacted")).isEmpty
         let line: String = "check ~/\(name) \(Self.sender) --only canWrite\(notContacted ? " --not-contacted" : "")"
         let hasWord: Bool = source.entries.contains { $0.kind == .unknownWord }
         let made: OwnersTable?
