@@ -42,7 +42,7 @@ struct Dmcheck: AsyncParsableCommand {
             CommandGroup(
                 name: "Operators'",
                 subcommands: [
-                    ClientCommand.self, UsersCommand.self, ServiceCommand.self, SettingsCommand.self,
+                    ClientCommand.self, LeaseCommand.self, UsersCommand.self, ServiceCommand.self, SettingsCommand.self,
                     CountsCommand.self, LimitsCommand.self, ExportCommand.self, JoinTokenCommand.self,
                     ClusterSecretCommand.self, NodeCommand.self, ShardCommand.self, OperatorCommand.self,
                     StatsCommand.self, BackupCommand.self, RestoreCommand.self, ReadyCommand.self, LocalCommand.self,

@@ -54,6 +54,8 @@ public struct Stats: Model {
     @Field(.valid(.clientState)) public var clientsByState: [String: Int] = [:]
     /// Live leases.
     public var leasesLive = 0
+    /// Those of which half of the time has passed without a report; `nil` until every node runs 0.11.0 or later.
+    public var leasesSlow: Int?
     /// The recent rate of granted leases.
     public var grantsPerSecond = 0.0
     /// The recent rate of accepted results.
@@ -72,7 +74,9 @@ public struct Stats: Model {
     public var waitingFor: [String]?
 
     package static let schemaName = "Statistics"
-    package static let schemaNote = "the figures per user: of the node that answers, since it started"
+    package static let schemaNote =
+        "the figures per user: of the node that answers, since it started; "
+        + "leasesSlow: half of their time has passed without a report; absent until every node runs 0.11.0 or later"
     package init() {}
 }
 

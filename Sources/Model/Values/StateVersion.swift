@@ -75,4 +75,6 @@ package enum StateVersion {
     package static let openRequests: UInt32 = 16
     /// From this version on, a checker of one's own changes no dataset's table, and a dataset's list continues no crawl.
     package static let separateJobs: UInt32 = 16
+    /// Added the queries about all live leases of a shard.
+    package static let liveLeases: UInt32 = 16
 }

@@ -52,8 +52,8 @@ package protocol PageSource: Sendable {
 
     // The API has what follows only in forms that are too slow for a page.
 
-    /// The figures of the overview, which would take a call for each service.
-    func totals() async throws -> WorkTotals
+    /// The figures of the overview, which would take a call for each service, and a list of all leases.
+    func totals(oldestLeases: Int) async throws -> WorkTotals
 
     /// The first clients of `GET /v1/clients`, in at most so many of its largest pages. It has a cursor if there are more.
     func clients(pages: Int) async throws -> Page<Client>
@@ -72,6 +72,9 @@ extension PageSource {
 package struct WorkTotals: Sendable {
     let stats: Stats
     let services: [(name: ServiceName, counts: Counts)]
+    let shards: [ShardWork]
+    /// The oldest first; `nil` during an upgrade.
+    let oldestLeases: [LiveLease]?
     /// Those that answer the question `dm`.
     let servicesOfDM: [ServiceName]
     /// Rows written, changed and deleted for each user checked.
@@ -80,10 +83,23 @@ package struct WorkTotals: Sendable {
     let knowsGrantRate: Bool
 
     package init(
-        stats: Stats, services: [(name: ServiceName, counts: Counts)], servicesOfDM: [ServiceName], rowsPerUser: Double,
-        knowsGrantRate: Bool
+        stats: Stats, services: [(name: ServiceName, counts: Counts)], shards: [ShardWork],
+        oldestLeases: [LiveLease]?, servicesOfDM: [ServiceName], rowsPerUser: Double, knowsGrantRate: Bool
     ) {
         (self.stats, self.services, self.servicesOfDM, self.rowsPerUser) = (stats, services, servicesOfDM, rowsPerUser)
-        self.knowsGrantRate = knowsGrantRate
+        (self.shards, self.oldestLeases, self.knowsGrantRate) = (shards, oldestLeases, knowsGrantRate)
+    }
+}
+
+/// The unfinished tasks of one shard, in all services.
+package struct ShardWork: Sendable {
+    let id: String
+    let waiting: Int
+    let leased: Int
+    /// A number of leases, not of tasks.
+    let slow: Int
+
+    package init(id: String, waiting: Int, leased: Int, slow: Int) {
+        (self.id, self.waiting, self.leased, self.slow) = (id, waiting, leased, slow)
     }
 }

@@ -25,7 +25,7 @@ struct MadeUpNode: PageSource {
         return try JSONCoding.encode(cluster)
     }
 
-    func totals() async throws -> WorkTotals {
+    func totals(oldestLeases: Int) async throws -> WorkTotals {
         #expect(cluster.shards.allSatisfy { $0.leader != nil }, "a real node would wait for the missing leader")
         throw Self.unknown
     }

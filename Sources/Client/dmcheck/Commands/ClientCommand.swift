@@ -15,14 +15,22 @@ struct ClientCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "show", abstract: "Show a client's statistics and reliability.")
+            commandName: "show", abstract: "Show a client's statistics, reliability and leases.")
 
         @Argument(help: "The client's id.")
         var id: String
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.show(.client(id), \.text) }
+        func run() async throws {
+            guard !cluster.json else { return try await cluster.show(.client(id)) { _ in "" } }
+            try await cluster.connected { connection in
+                let client: Client = try await connection.send(.client(id))
+                Terminal.output(client.text)
+                guard client.statistics.bucketsHeld > 0 else { return }
+                Terminal.output("\n" + (try await LiveLease.text(heldBy: id, at: connection)))
+            }
+        }
     }
 
     struct Activity: AsyncParsableCommand {

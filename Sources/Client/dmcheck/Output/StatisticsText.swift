@@ -22,12 +22,17 @@ package struct StatisticsText {
         var facts = [
             (name: "users", value: "\(stats.users)"), (name: "tasks", value: Wording.tally(stats.tasksByState)),
             (name: "clients", value: Wording.tally(stats.clientsByState)),
-            (name: "leases", value: "\(stats.leasesLive)"),
+            (name: "leases", value: "\(stats.leasesLive)" + slowLeases),
             (name: "grants", value: Wording.number(stats.grantsPerSecond) + " a second, in the last minute"),
             (name: "results", value: Wording.number(stats.resultsPerSecond) + " a second, in the last minute"),
         ]
         if let oldest = stats.oldestWaitingSeconds { facts.append(("longest wait", Wording.duration(seconds: oldest))) }
         return TextTable.facts(facts)
+    }
+
+    private var slowLeases: String {
+        guard let slow = stats.leasesSlow, stats.leasesLive > 0 else { return "" }
+        return ", \(slow) of them slow"
     }
 
     private var recentLoad: String {

@@ -117,8 +117,11 @@ package struct ClusterStatistics: Hashable, Sendable {
     package var totals: ShardStatistics
     /// The time of the sample.
     package var at: Timestamp
-    package init(totals: ShardStatistics, at: Timestamp) {
+    /// The tasks of each shard, in their order.
+    package var shards: [ShardCounts]
+    package init(totals: ShardStatistics, at: Timestamp, shards: [ShardCounts] = []) {
         self.totals = totals
+        self.shards = shards
         self.at = at
     }
 }

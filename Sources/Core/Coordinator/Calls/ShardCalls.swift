@@ -190,7 +190,16 @@ extension QueryCall {
             var totals: ShardStatistics = parts.reduce(into: ShardStatistics()) { $0.add($1) }
             // An idle shard's time stands still, so it may report restrictions that have ended.
             totals.restrictions.removeAll { $0.until <= now }
-            return ClusterStatistics(totals: totals, at: now)
+            return ClusterStatistics(totals: totals, at: now, shards: parts.map(\.tasks))
+        }
+    }
+
+    /// The answers are in the order of the shards.
+    package static func lateLeases(at now: Timestamp, oldest: Int) -> Self where Answer == [LateLeases] {
+        Self(ofAll: .lateLeases(at: now, oldest: oldest)) {
+            if case .lateLeases(let part) = $0 { part } else { nil }
+        } sum: { (parts: [LateLeases], _) in
+            parts
         }
     }
 

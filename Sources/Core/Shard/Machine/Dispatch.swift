@@ -188,6 +188,9 @@ extension ShardMachine {
             return try parts.reporting.mayReport(lease, client, secret, rows: rows, release: release)
         case .leaseAsGranted(let lease, let client): return try parts.leaseReader.leaseAsGranted(lease, client)
         case .leases(let leases, let client): return try parts.leaseReader.leases(leases, client)
+        case .liveLeases(let filter, let page): return .liveLeases(try parts.liveLeaseReader.list(filter, page))
+        case .lateLeases(let now, let oldest):
+            return .lateLeases(try parts.liveLeaseReader.late(at: now, oldest: oldest))
         case .job(let id): return .job(try parts.jobs.reports.progress(of: id))
         case .account(let query): return .account(try parts.accountReader.answer(query))
         case .usedUpBudgets: return .usedUpBudgets(try parts.graph.passes.usedUpBudgets())

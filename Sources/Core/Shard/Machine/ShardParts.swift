@@ -35,6 +35,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
 
     // Queries
     var leaseReader: LeaseReader { LeaseReader(stores: stores) }
+    var liveLeaseReader: LiveLeaseReader { LiveLeaseReader(stores: stores) }
     var userReader: UserReader { UserReader(stores: stores) }
     var traceReader: TraceReader { TraceReader(stores: stores) }
     var statisticsReader: StatisticsReader { StatisticsReader(stores: stores) }

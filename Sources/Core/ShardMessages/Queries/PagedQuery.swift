@@ -39,6 +39,7 @@ package enum ListingKind: UInt8, Sendable {
     case relationsOut = 60, relationsIn, edges
     case reverts = 80, observations
     case follows = 90, askedAccounts, askedLists
+    case liveLeases = 170
 }
 
 extension PagedQuery<ClientRecord> {
@@ -49,6 +50,14 @@ extension PagedQuery<ClientRecord> {
         Self(
             .clients, in: .allShards, cursor: UInt64.self, query: { .clients($0, filter) },
             part: { if case .clients(let part) = $0 { part } else { nil } })
+    }
+}
+
+extension PagedQuery<LiveLeaseRecord> {
+    package static func liveLeases(_ filter: LiveLeaseFilter) -> Self {
+        Self(
+            .liveLeases, in: .allShards, cursor: Int64.self, query: { .liveLeases(filter, $0) },
+            part: { if case .liveLeases(let part) = $0 { part } else { nil } })
     }
 }
 

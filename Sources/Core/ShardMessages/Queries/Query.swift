@@ -37,6 +37,9 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     case leaseAsGranted(LeaseID, ClientID)
     /// Those of the given leases that are live and belong to the client.
     case leases([LeaseID], ClientID)
+    case liveLeases(LiveLeaseFilter, Page)
+    /// The number of leases that are slow at this time, and so many of the oldest ones.
+    case lateLeases(at: Timestamp, oldest: Int)
     case users(UserFilter, Page)
     case user(ScreenName, asOf: Timestamp?)
     case events(ScreenName, Page)
@@ -70,7 +73,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case user = 24, events = 25, counts = 26, export = 27, mayRenew = 28, mayReport = 29, outbox = 40
         case statistics = 41, digest = 42, relations = 60, audit = 80, dataset = 90, job = 100, account = 110
         case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142, mayGrant = 143
-        case personalData = 160
+        case personalData = 160, liveLeases = 170, lateLeases = 171
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -107,6 +110,8 @@ package indirect enum Query: Hashable, Sendable, Numbered {
                 $0.repeated(1, leases)
                 $0.field(2, client)
             }
+        case .liveLeases(let filter, let page): writer.message(Tag.liveLeases, filter, page)
+        case .lateLeases(let now, let oldest): writer.message(Tag.lateLeases, now, oldest)
         case .users(let filter, let page):
             writer.message(Tag.users) {
                 $0.put(filter)
@@ -154,6 +159,8 @@ package indirect enum Query: Hashable, Sendable, Numbered {
                 payload.field(1), payload.field(2), payload.field(3), rows: payload.rows(4), release: payload.field(5))
         case .leaseAsGranted: self = try .leaseAsGranted(payload.field(1), payload.field(2))
         case .leases: self = try .leases(payload.repeated(1), payload.field(2))
+        case .liveLeases: self = try .liveLeases(payload.field(1), payload.field(2))
+        case .lateLeases: self = try .lateLeases(at: payload.field(1), oldest: payload.field(2))
         case .users: self = try .users(payload.value(), payload.field(5))
         case .user: self = try .user(payload.field(1), asOf: payload.field(2))
         case .events: self = try .events(payload.field(1), payload.field(2))
@@ -194,6 +201,8 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
     case mayGrant(GrantPreview)
     case lease(LeaseRecord)
     case leases([LeaseRecord])
+    case liveLeases(Listing<LiveLeaseRecord>)
+    case lateLeases(LateLeases)
     case mayReport(ReportPreview)
     case users(Listing<UserListItem>)
     case user(UserRecord)
@@ -224,7 +233,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case counts = 25, export = 26, mayReport = 27, outbox = 40, statistics = 41, digest = 42, relations = 60
         case audit = 80, dataset = 90, job = 100, account = 110
         case past = 130, appliedIndex = 131, batchNames = 140, standings = 141, usedUpBudgets = 142, mayGrant = 143
-        case personalData = 160
+        case personalData = 160, liveLeases = 170, lateLeases = 171
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -241,6 +250,8 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .mayGrant(let preview): writer.value(Tag.mayGrant, preview)
         case .lease(let lease): writer.value(Tag.lease, lease)
         case .leases(let leases): writer.value(Tag.leases, leases)
+        case .liveLeases(let listing): writer.value(Tag.liveLeases, listing)
+        case .lateLeases(let late): writer.value(Tag.lateLeases, late)
         case .mayReport(let preview): writer.value(Tag.mayReport, preview)
         case .users(let listing): writer.value(Tag.users, listing)
         case .user(let user): writer.value(Tag.user, user)
@@ -283,6 +294,8 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .mayGrant: self = try .mayGrant(payload.value())
         case .lease: self = try .lease(payload.value())
         case .leases: self = try .leases(payload.value())
+        case .liveLeases: self = try .liveLeases(payload.value())
+        case .lateLeases: self = try .lateLeases(payload.value())
         case .mayReport: self = try .mayReport(payload.value())
         case .users: self = try .users(payload.value())
         case .user: self = try .user(payload.value())
@@ -315,6 +328,8 @@ extension Query {
         case .counts(let service), .export(let service, _), .account(.seed(_, let service)),
             .audit(.origin(_, let service, _)):
             Needs(service: service)
+        case .liveLeases(let filter, _): Needs(version: StateVersion.liveLeases, service: filter.service)
+        case .lateLeases: Needs(version: StateVersion.liveLeases)
         case .dataset(let query): query.needs
         case .past(let query): query.needs
         case .user, .events, .personalData, .appliedIndex, .batchNames, .standings, .usedUpBudgets, .mayGrant, .job,

@@ -84,6 +84,7 @@ public indirect enum Rule: Sendable {
         case verdict, knownVerdict, observationStatus, discoveryStop, invalidRowReason
         /// One or more states of clients, separated by commas.
         case clientStates
+        case clientID
         /// A verdict that a result of this schema may have.
         case verdictOf(schema: String)
     }

@@ -65,13 +65,14 @@ struct ClientPages {
         async let results = visit.paged(
             "Results", .observations(of: id), cursor: "results", table: Self.results)
         async let activity = visit.ifAvailable { try await self.activity(of: client) }
+        async let leases = LeaseSections(visit: visit).held(by: client)
         let trusted =
             client.reliability?.trustedFor.map { HTML.pill("trusted: \(PlainWords.service($0))", "good") } ?? []
         return try await DashboardPage(
             title: client.name,
             labels: states(of: client) + (client.vouched == true ? [.pill("vouched for", "good")] : trusted),
             sections: [buttons(for: client)] + evidence(client)
-                + [.section("Activity, newest first", id: "activity", activity), results, reverts])
+                + [leases, .section("Activity, newest first", id: "activity", activity), results, reverts])
     }
 
     /// The API lists a log only from its oldest event. So the first page tries the last minutes before it reads all.

@@ -2,7 +2,7 @@ import API
 import Foundation
 import Values
 
-/// The Cluster page: the status with its advice, the ring, and the same facts in tables.
+/// The Cluster page: the status with its advice, the ring with its work, and the same facts in tables.
 struct ClusterOverview {
     private let report: ClusterReport
     private var cluster: Cluster { report.cluster }
@@ -13,17 +13,31 @@ struct ClusterOverview {
         let overview: ClusterOverview = ClusterOverview(try await visit.ask(.cluster()))
         // The totals would wait for a missing leader, and hold the ring back just when it matters.
         let isServed: Bool = overview.cluster.shards.allSatisfy { $0.leader != nil }
-        let totals: HTML = isServed ? try await work(visit, overview.report.members) : .leaderMissing
-        return DashboardPage(title: "Cluster", labels: overview.labels, sections: overview.sections + [totals])
+        let work: Work = isServed ? try await Self.work(visit, overview.report.members) : Work(totals: .leaderMissing)
+        let sections: [HTML] = [overview.ring(with: work.shards), work.leases] + overview.tables + [work.totals]
+        return DashboardPage(title: "Cluster", labels: overview.labels, sections: sections)
     }
 
-    private static func work(_ visit: Visit, _ members: [Cluster.Member]) async throws -> HTML {
-        try await visit.ifAvailable {
+    /// The parts of the page that need every shard.
+    private struct Work {
+        var shards: HTML = ""
+        var leases: HTML = ""
+        let totals: HTML
+    }
+
+    private static func work(_ visit: Visit, _ members: [Cluster.Member]) async throws -> Work {
+        var found: WorkTotals?
+        let details: HTML = try await visit.ifAvailable {
             async let counts = visit.ask(.counts())
-            let totals: WorkTotals = try await visit.source.totals()
+            let totals: WorkTotals = try await visit.source.totals(
+                oldestLeases: visit.source.maySeeNames ? LeaseSections.oldestShown : 0)
+            found = totals
             let work: WorkOverview = try await WorkOverview(totals, ofDM: counts)
             return "\(HTML.storage(of: members, totals))\(work.details(withReasons: visit.source.maySeeNames))"
         }
+        guard let found else { return Work(totals: details) }
+        let sections: LeaseSections = LeaseSections(visit: visit)
+        return Work(shards: sections.shards(found), leases: await sections.oldest(found), totals: details)
     }
 
     /// For the first page, which is silent while all is well.
@@ -46,7 +60,7 @@ struct ClusterOverview {
             + (warnings > 0 ? [.pill(Wording.count(warnings, "warning"), "bad")] : [])
     }
 
-    private var sections: [HTML] {
+    private var tables: [HTML] {
         let heads: [String] = ["name", "version", "clock", "zone", "address"]
         let machines: HTML = .table(heads, report.members) { member in
             [
@@ -54,11 +68,11 @@ struct ClusterOverview {
                 member.zone.isEmpty ? "–" : "\(member.zone)", "\(member.http)",
             ]
         }
-        return [ring, .section("Machines", machines), .section("Shards", shards)]
+        return [.section("Machines", machines), .section("Shards", shards)]
     }
 
     /// The status and the nodes stand beside the picture, so that it stays in its place when they change.
-    private var ring: HTML {
+    private func ring(with work: HTML) -> HTML {
         let picture: RingPicture = RingPicture(report)
         let advice: HTML = report.advice.map { "<p><strong>What to do:</strong> \($0).</p>" } ?? ""
         let notes: [HTML] = (report.notes + [report.zoneTolerance].compactMap(\.self)).map { "<li>\($0)</li>" }
@@ -71,7 +85,7 @@ struct ClusterOverview {
             <section id="ring" class="card"><div class="verdict"><div class="diagnosis \(report.status.colour)">\
             <p role="status"><b>\(report.status.rawValue):</b> \(report.explanation)</p>\(advice)</div>\
             <div id="nodes">\(HTML.table(heads, report.members, row: row))</div><ul class="notes">\(notes)</ul>\(figures)</div>\
-            <div class="drawn">\(picture.drawing)<div class="ring-key">\(picture.key)</div></div></section>
+            <div class="drawn">\(picture.drawing)<div class="ring-key">\(picture.key)</div></div>\(work)</section>
             """
     }
 

@@ -9,7 +9,7 @@ struct CrawlList {
 
     /// The page is of use without them, so it has none if a shard cannot be read.
     init(for visit: Visit) async {
-        let services = (try? await visit.source.totals().services) ?? []
+        let services = (try? await visit.source.totals(oldestLeases: 0).services) ?? []
         crawls = services.compactMap { name, counts in
             guard let discovery = counts.discovery, let status = discovery.status else { return nil }
             return (name.text, counts.done, discovery.running == true, status)

@@ -114,7 +114,7 @@ package enum Dashboard {
             },
             page(
                 "/dashboard/clients/{id}", "A client's reliability and work",
-                cursors: ["reverts", "results", "activity"]
+                cursors: ["reverts", "results", "activity", "leases"]
             ) {
                 try await ClientPages(visit: $0).client($0.path())
             },

@@ -28,7 +28,7 @@ package struct Endpoints: Sendable {
     package func table() -> RouteTable {
         let first: [[Route]] = [
             clients, leases, results, imports, users, marks, services, settings, invites, reverts, operators, cluster,
-            figures,
+            figures, liveLeases,
             exports, backups, health,
         ]
         let last: [[Route]] = [trust, datasets, datasetViews, notes, privateLeases, signIn, personalData]

@@ -21,7 +21,7 @@ extension Endpoints {
                     try await Task.sleep(for: Self.firstRateTime)
                     report = try await statistics(call)
                 }
-                var stats: Stats = Stats(report)
+                var stats: Stats = Stats(report, late: try await lateLeases(report, oldest: 0, call))
                 let sentences: [String] = await waitingReasons(by: report.statistics.totals)?.all ?? []
                 if !sentences.isEmpty { stats.waitingFor = sentences }
                 return stats
@@ -204,7 +204,7 @@ extension ShardCounts {
 }
 
 extension Stats {
-    init(_ report: StatisticsReport) {
+    init(_ report: StatisticsReport, late: [LateLeases]?) {
         self.init()
         let totals = report.statistics.totals
         let tasks = totals.tasks
@@ -213,6 +213,7 @@ extension Stats {
         tasksByState["deleted"] = tasks.deleted
         clientsByState = totals.clients.reduce(into: [:]) { $0[$1.state.rawValue] = $1.count }
         leasesLive = totals.leasesLive
+        leasesSlow = late?.reduce(0) { $0 + $1.slow }
         grantsPerSecond = report.grantsPerSecond ?? 0
         resultsPerSecond = report.resultsPerSecond
         node = report.node

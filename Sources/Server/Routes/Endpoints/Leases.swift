@@ -159,13 +159,12 @@ extension JSONWriter {
     ///   - now: decides whether the lease is dead or slow.
     ///   - registry: this node's copy, which may be a moment behind.
     fileprivate mutating func members(of lease: LeaseRecord, now: Timestamp, registry: Registry?) {
-        let half = (lease.grantedAt.milliseconds + lease.deadline.milliseconds) / 2
         field("id", lease.id.description)
         field("service", lease.service.text)
         field("grantedAt", time: lease.grantedAt)
         field("deadline", time: lease.deadline)
-        field("state", now > lease.deadline ? "dead" : "open")
-        field("slow", !lease.reported && now.milliseconds > half)
+        field("state", lease.timing.state(at: now))
+        field("slow", lease.timing.isSlow(at: now))
         field("attempt", lease.attempt)
         field("schema", lease.schema.rawValue)
         field("maxConnections", ifPresent: lease.lists?.maxConnections)

@@ -2,6 +2,7 @@ import API
 import Coordinator
 import Datasets
 import HTTPServer
+import HashRing
 import NIOHTTP1
 import Pages
 import ShardMessages
@@ -102,7 +103,7 @@ private struct LocalAPI: PageSource {
         return try await asProblem { try await route.perform(inner).bytes }
     }
 
-    func totals() async throws -> WorkTotals {
+    func totals(oldestLeases: Int) async throws -> WorkTotals {
         let report: StatisticsReport = try await asProblem { try await endpoints.statistics(call) }
         let totals: ShardStatistics = report.statistics.totals
         let reasons: WaitingReasons? = await endpoints.waitingReasons(by: totals)
@@ -111,8 +112,18 @@ private struct LocalAPI: PageSource {
             counts.waitingFor = reasons?.sentences(for: part.service)
             return (part.service, counts)
         }
+        let late: [LateLeases]? = try await asProblem {
+            try await endpoints.lateLeases(report, oldest: oldestLeases, call)
+        }
+        let shards: [ShardWork] = report.statistics.shards.enumerated().map { index, tasks in
+            ShardWork(
+                id: ShardID(index: index).description, waiting: tasks.pending + tasks.bucketed, leased: tasks.leased,
+                slow: late?[index].slow ?? 0)
+        }
+        let oldest: [LiveLeaseRecord]? = late?.flatMap(\.oldest).sorted { $0.timing.grantedAt < $1.timing.grantedAt }
         return WorkTotals(
-            stats: Stats(report), services: services,
+            stats: Stats(report, late: late), services: services, shards: shards,
+            oldestLeases: oldest?.prefix(oldestLeases).map { LiveLease($0, at: report.now) },
             servicesOfDM: endpoints.targetServices(nil).all, rowsPerUser: report.perUser(report.store.rows),
             knowsGrantRate: report.grantsPerSecond != nil)
     }

@@ -41,7 +41,7 @@ struct OperationTag: Sendable {
             roots: ["cluster", "nodes", "shards", "join-tokens", "authority", "backup"]),
         OperationTag(
             name: "Monitoring", description: "Health, statistics and metrics.",
-            roots: ["healthz", "readyz", "startupz", "stats", "metrics"]),
+            roots: ["healthz", "readyz", "startupz", "stats", "live-leases", "metrics"]),
         OperationTag(
             name: "Operators", description: "Operators' tokens and sessions.",
             roots: ["operators", "sessions", "sign-in-links"]),

@@ -102,6 +102,7 @@ extension Rule.Term {
         case .operatorName: .operatorName
         case .secret: .secret
         case .nodeName: .length(1...Registry.Member.longestName)
+        case .clientID: JSONStringRule("1 to 19 digits without a leading zero") { ClientID($0) != nil }
         case .leaseID: JSONStringRule("the id of a lease") { LeaseID($0) != nil }
         case .time: JSONStringRule("a time as in RFC 3339") { Timestamp($0) != nil }
         case .priority: .oneOf(Lane.allCases.map(\.name))

@@ -50,6 +50,7 @@ struct ManualCommandTests {
 
             try reader.turn(to: "Monitoring.md")
             try await reader.next("dmcheck stats", prints: "statements per user")
+            try await reader.next("lease list", prints: "DEADLINE")
             try await reader.next("client list", prints: "ASSIGNED  DONE  DEAD  RELEASED  HELD  RELIABILITY")
             let client = try #require(try await reader.json("client list")["items"].array.first?["id"].string)
             try await reader.run("export ID=\(client)")

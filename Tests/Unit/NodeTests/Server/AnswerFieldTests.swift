@@ -23,7 +23,7 @@ struct AnswerFieldTests {
         arguments: [
             "/v1/users", "/v1/users/known", "/v1/users/known/events", "/v1/counts", "/v1/clients", "/v1/clients/7",
             "/v1/clients/7/activity", "/v1/services", "/v1/services/dmcheck", "/v1/operators", "/v1/settings",
-            "/v1/cluster",
+            "/v1/cluster", "/v1/live-leases",
             "/v1/limits", "/v1/stats", "/v1/export", "/v1/cluster?digest=true", "/v1/users?limit=1",
         ])
     func staleness(path: String) async throws {

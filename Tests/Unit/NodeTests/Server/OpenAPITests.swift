@@ -69,6 +69,7 @@ struct OpenAPITests {
             ("GET", "/v1/clients/{id}/reverts", "7", admin, ""),
             ("GET", "/v1/clients/{id}/observations", "7", admin, ""),
             ("GET", "/v1/users/{screenName}/origin", "known", admin, ""),
+            ("GET", "/v1/live-leases", "", admin, ""),
             ("POST", "/v1/leases", "", client, "{}"), ("GET", "/v1/leases", "", client, ""),
             (
                 "POST", "/v1/leases/{lease}/results", lease, client,

@@ -170,6 +170,13 @@ final class StandInCoordinator: CallPerforming {
             ]
         case is RelationsCall: return all([Relation]())
         case is ListingCall<ClientRecord>: return Listing(items: StandInRecords.clients, next: [1, 2, 3])
+        case is ListingCall<LiveLeaseRecord>:
+            let timing = LeaseTiming(grantedAt: now, deadline: now.adding(seconds: 60), reported: false)
+            return all([
+                LiveLeaseRecord(
+                    client: ClientID(rawValue: 7), service: .dmcheck, shard: ShardID(index: 0), timing: timing,
+                    remaining: 3)
+            ])
         case is ListingCall<UserListItem>: return all(StandInRecords.listed)
         case let call as ListingCall<ExportRow>: return StandInRecords.exportPage(call.page, details)
         case is ListingCall<EventRecord>: return all([StandInRecords.event])

@@ -6,7 +6,7 @@ enum QueryCase: CallCase {
     case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
     case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex, batchNames, standings,
         usedUpBudgets, mayGrant
-    case personalData
+    case personalData, liveLeases, lateLeases
 
     init(_ value: Query) {
         switch value {
@@ -25,6 +25,8 @@ enum QueryCase: CallCase {
         case .mayReport: self = .mayReport
         case .leaseAsGranted: self = .leaseAsGranted
         case .leases: self = .leases
+        case .liveLeases: self = .liveLeases
+        case .lateLeases: self = .lateLeases
         case .users: self = .users
         case .user: self = .user
         case .events: self = .events
@@ -75,6 +77,14 @@ enum QueryCase: CallCase {
             ]
         case .leaseAsGranted: [.leaseAsGranted(lease, client)]
         case .leases: [.leases([], client), .leases([lease, lease], client)]
+        case .liveLeases:
+            [
+                .liveLeases(LiveLeaseFilter(at: Sample.moment), pages[0]),
+                .liveLeases(
+                    LiveLeaseFilter(client: client, service: Sample.service, isSlow: false, at: Sample.moment), pages[2]
+                ),
+            ]
+        case .lateLeases: [.lateLeases(at: Sample.moment, oldest: 0), .lateLeases(at: Sample.moment, oldest: 10)]
         case .users:
             TaskState.allCases.map { .users(UserFilter(service: .dmcheck, state: $0, prefix: ""), pages[0]) }
                 + Lane.allCases.map { .users(UserFilter(service: Sample.service, lane: $0, prefix: "ab"), pages[1]) }
@@ -109,7 +119,7 @@ enum QueryResultCase: CallCase {
     case lease, leases, mayReport, users, user, events, counts, export, relations
     case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex, batchNames, standings,
         usedUpBudgets, mayGrant
-    case personalData
+    case personalData, liveLeases, lateLeases
 
     init(_ value: QueryResult) {
         switch value {
@@ -125,6 +135,8 @@ enum QueryResultCase: CallCase {
         case .mayGrant: self = .mayGrant
         case .lease: self = .lease
         case .leases: self = .leases
+        case .liveLeases: self = .liveLeases
+        case .lateLeases: self = .lateLeases
         case .mayReport: self = .mayReport
         case .users: self = .users
         case .user: self = .user
@@ -167,6 +179,8 @@ enum QueryResultCase: CallCase {
             ]
         case .lease: Sample.leases.map { .lease($0) }
         case .leases: [.leases([]), .leases(Sample.leases)]
+        case .liveLeases: Self.listings([Self.liveLease]).map { .liveLeases($0) }
+        case .lateLeases: [.lateLeases(LateLeases(slow: 3, oldest: [Self.liveLease]))]
         case .mayReport: ReceiptStateCase.allSamples.flatMap(Self.previews).map { .mayReport($0) }
         case .users: Self.listings(Sample.listItems).map { .users($0) }
         case .user: [.user(Sample.userRecord)]
@@ -189,6 +203,12 @@ enum QueryResultCase: CallCase {
         case .standings: [.standings([[], NameStanding.allCases])]
         case .digest: [.digest([]), .digest([UInt8](0...255))]
         }
+    }
+
+    private static var liveLease: LiveLeaseRecord {
+        let timing = LeaseTiming(grantedAt: Sample.moment, deadline: Sample.moment.adding(seconds: 60), reported: true)
+        return LiveLeaseRecord(
+            client: Sample.client, service: Sample.service, shard: Sample.shard, timing: timing, remaining: 180)
     }
 
     private static func previews(_ state: ReportReceipt.State) -> [ReportPreview] {

@@ -51,6 +51,8 @@ struct CommandLines {
             client list
             client show \(client)
             client activity \(client)
+            lease list
+            lease list --client \(client) --service dmcheck --slow
             client quarantine \(client) --reason odd
             client reinstate \(client)
             """)
@@ -110,6 +112,7 @@ struct CommandLines {
             dataset delete nothing
             client show 42
             client activity 42
+            lease list --service nothing
             client unregister 42
             client quarantine 42 --reason odd
             client reinstate 42
