@@ -206,8 +206,8 @@ struct NodeContext: Sendable {
     // MARK: Commands and queries
 
     /// Without a continuation, the operation does not wait for the outcome.
-    mutating func propose(_ command: Command, to shard: ShardID, _ next: Continuation? = nil, mayWait: Bool = false) {
-        node.propose(command, to: shard, ticket: next.map(ticket), mayWait: mayWait)
+    mutating func propose(_ command: Command, to shard: ShardID, _ next: Continuation? = nil) {
+        node.propose(command, to: shard, ticket: next.map(ticket))
     }
 
     mutating func propose(_ command: RegistryCommand, _ next: Continuation? = nil) {
@@ -283,7 +283,6 @@ struct NodeContext: Sendable {
     mutating func raise(_ alarm: Alarm) { node.agenda.raise(alarm) }
     /// Waits until there is a registry.
     mutating func awaitFounding(_ next: Continuation) { node.registryReplica.awaitFounding(ticket(next)) }
-    func isAwaited(_ pair: OutboxPair) -> Bool { node.outboxes.isAwaited(pair) }
     mutating func takeBatches(toward target: ShardID) -> [EventBatch] { node.takeBatches(toward: target) }
     mutating func send(_ tallies: [SourceTally], to shard: ShardID, _ next: Continuation) {
         node.send(tallies, to: shard, ticket: ticket(next))

@@ -14,11 +14,7 @@ struct Delivery: Duty {
     func begin(in node: inout NodeContext) {
         let batches = node.takeBatches(toward: target)
         guard !batches.isEmpty else { return end(in: &node) }
-        // A client that has reported asks for its next lease at once. Its home then takes both commands together.
-        let mayWait = batches.allSatisfy {
-            $0.events.allSatisfy(\.followsEveryReport) && !node.isAwaited(OutboxPair(source: $0.source, target: target))
-        }
-        node.propose(.delivering(batches), to: target, then(batches.map(\.source)), mayWait: mayWait)
+        node.propose(.delivering(batches), to: target, then(batches.map(\.source)))
     }
 
     func resume(at sources: [ShardID], with reply: Reply, in node: inout NodeContext) {
@@ -89,17 +85,6 @@ extension OutboxEvent {
         case .listsInUse: min(Limits.discoveryRound(shards: shards), .milliseconds(1))
         // All claims go to one shard, so they share entries without waiting.
         case .budgetAsked, .names: .zero
-        }
-    }
-
-    /// Whether a client's home gets such an event for each finished lease.
-    fileprivate var followsEveryReport: Bool {
-        switch self {
-        case .leaseEnded, .resultsAccepted: true
-        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .datasetChanged, .account,
-            .measured,
-            .rootChanged, .review, .contactsFiled, .recovery:
-            false
         }
     }
 }

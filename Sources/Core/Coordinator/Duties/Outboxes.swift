@@ -73,7 +73,7 @@ struct Outboxes: Sendable {
     /// By source: the targets whose deliveries wait for their acknowledgement.
     private var unacknowledged: [ShardID: [ShardID]] = [:]
     /// The number of channels, calls and barriers that each draining operation still waits for.
-    private var draining: [OperationID: (open: Int, ticket: Ticket)] = [:]
+    private var draining: [OperationID: (open: Int, target: ShardID, ticket: Ticket)] = [:]
     private let shards: Int
 
     init(shards: Int) { self.shards = shards }
@@ -324,17 +324,18 @@ struct Outboxes: Sendable {
         return open
     }
 
-    /// Whether an operation waits for the pair's events.
-    func isAwaited(_ pair: OutboxPair) -> Bool { channels[pair]?.drains.isEmpty == false }
+    /// Whether an operation waits for the target's events, from whichever node.
+    func isDraining(toward target: ShardID) -> Bool { draining.values.contains { $0.target == target } }
 
     /// Completes the ticket after `open` calls of ``finishDrain(of:in:)``.
-    mutating func awaitDrains(_ open: Int, ticket: Ticket, in agenda: inout Agenda) {
-        if open == 0 { agenda.complete(ticket, with: .done) } else { draining[ticket.operation] = (open, ticket) }
+    mutating func awaitDrains(_ open: Int, toward target: ShardID, ticket: Ticket, in agenda: inout Agenda) {
+        guard open > 0 else { return agenda.complete(ticket, with: .done) }
+        draining[ticket.operation] = (open, target, ticket)
     }
 
     mutating func finishDrain(of operation: OperationID, in agenda: inout Agenda) {
-        guard let (open, ticket) = draining.removeValue(forKey: operation) else { return }
-        awaitDrains(open - 1, ticket: ticket, in: &agenda)
+        guard let (open, target, ticket) = draining.removeValue(forKey: operation) else { return }
+        awaitDrains(open - 1, toward: target, ticket: ticket, in: &agenda)
     }
 }
 

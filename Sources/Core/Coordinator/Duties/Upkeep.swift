@@ -21,7 +21,7 @@ extension NodeState {
 
     /// Also writes the networks' counts, so that both share a disk write.
     mutating func sendSettlements(of home: ShardID) {
-        for command in batches.takeSettlements(of: home) { propose(command, to: home, mayWait: true) }
+        for command in batches.takeSettlements(of: home) { propose(command, to: home) }
         writeSources()
     }
 
@@ -59,7 +59,7 @@ extension NodeState {
     }
 
     private mutating func writeSources() {
-        for (shard, command) in sources.takeWrites(in: &agenda) { propose(command, to: shard, mayWait: true) }
+        for (shard, command) in sources.takeWrites(in: &agenda) { propose(command, to: shard) }
     }
 
     // MARK: Outboxes
@@ -76,7 +76,7 @@ extension NodeState {
     mutating func acknowledgeEvents(of source: ShardID) {
         var watermarks = outboxes.takeAcknowledgements(of: source)[...]
         while !watermarks.isEmpty {
-            propose(.acknowledging(Array(watermarks.prefix(channelsPerEntry))), to: source, mayWait: true)
+            propose(.acknowledging(Array(watermarks.prefix(channelsPerEntry))), to: source)
             watermarks = watermarks.dropFirst(channelsPerEntry)
         }
     }
@@ -93,13 +93,13 @@ extension NodeState {
         for node in leaders.sorted() {
             call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainTimeout)
         }
-        outboxes.awaitDrains(open + leaders.count, ticket: ticket, in: &agenda)
+        outboxes.awaitDrains(open + leaders.count, toward: target, ticket: ticket, in: &agenda)
     }
 
     /// The same for the shards that are led here.
     mutating func drainHere(toward target: ShardID, ticket: Ticket) {
         let open = drainLocal(toward: target, for: ticket.operation)
-        outboxes.awaitDrains(open, ticket: ticket, in: &agenda)
+        outboxes.awaitDrains(open, toward: target, ticket: ticket, in: &agenda)
     }
 
     private mutating func drainLocal(toward target: ShardID, for operation: OperationID) -> Int {

@@ -8,7 +8,7 @@ import ShardMessages
 extension NodeState {
     /// Without a ticket, nobody waits for the outcome.
     mutating func propose(
-        _ command: Command, to shard: ShardID, ticket: Ticket? = nil, admits: Bool = false, mayWait: Bool = false
+        _ command: Command, to shard: ShardID, ticket: Ticket? = nil, admits: Bool = false
     ) {
         if let ticket, let outcome = rules.outcome(beforeCommitOf: command) {
             agenda.complete(ticket, with: .outcome(outcome))
@@ -18,6 +18,7 @@ extension NodeState {
         guard groups[shard].isEstablishedLeader else {
             return call(.command(shard, command, admits: admits), ticket: ticket)
         }
+        let mayWait: Bool = command.mayWait && !outboxes.isDraining(toward: shard)
         groups[shard].withReplica { $0.propose(.shard(command), ticket: ticket, mayWait: mayWait, in: &agenda) }
     }
 
