@@ -354,6 +354,18 @@ struct LeasingContext: Sendable {
         if node.leads(home) { node.duties[home.index].callers.noteAdmitted(reservation) }
     }
 
+    // Requests without a preview: see `KnownCallers`.
+    mutating func noteGranted(_ reservation: Reservation, at home: ShardID) {
+        node.duties[home.index].callers.noteGranted(reservation)
+    }
+    mutating func takeGrant(before reservation: Reservation, at home: ShardID) -> Bool {
+        node.duties[home.index].callers.takeGrant(before: reservation)
+    }
+
+    func hintedBuckets(of service: ServiceName, at place: ShardLane) -> Int {
+        node.readiness.buckets(of: service, at: place)
+    }
+
     /// The reachable shards that may have work in that lane.
     func shardsWithWork(for service: ServiceName, lane: Lane, without exhausted: Set<ShardLane>) -> [ShardID] {
         node.readiness.shards(of: service, lane: lane)

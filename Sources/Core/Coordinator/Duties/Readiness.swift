@@ -72,6 +72,10 @@ struct Readiness: Sendable {
         return counts.indices.filter { counts[$0] > 0 }.map { ShardID(index: $0) }
     }
 
+    func buckets(of service: ServiceName, at place: ShardLane) -> Int {
+        last[place.shard.index].first { $0.service == service && $0.lane == place.lane }?.buckets ?? 0
+    }
+
     /// Updates a shard's readiness and wakes one long poll per new bucket.
     mutating func note(_ ready: [ShardSummary.Readiness], of shard: ShardID, in agenda: inout Agenda) {
         for (service, more) in store(ready, of: shard) {

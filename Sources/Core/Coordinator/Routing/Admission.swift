@@ -25,7 +25,13 @@ struct KnownCallers: Sendable {
         var rows = 0
     }
 
-    private var clients: [ClientID: SecretHash] = [:]
+    private struct Client: Sendable {
+        var secret: SecretHash
+        /// The service in which its last request got a lease at once, so that its next one needs no preview.
+        var grantedIn: ServiceName?
+    }
+
+    private var clients: [ClientID: Client] = [:]
     private var holders: [LeaseID: Holder] = [:]
 
     mutating func apply(_ change: CredentialChange) {
@@ -41,6 +47,17 @@ struct KnownCallers: Sendable {
 
     /// Caches the credentials of a reservation that passed its check.
     mutating func noteAdmitted(_ reservation: Reservation) { note(reservation.client, reservation.secret) }
+
+    mutating func noteGranted(_ reservation: Reservation) {
+        guard covers(.mayLease(reservation)) else { return }
+        clients[reservation.client]?.grantedIn = reservation.service
+    }
+
+    /// Whether the client's last request was granted, in the same service. Only one request learns that.
+    mutating func takeGrant(before reservation: Reservation) -> Bool {
+        guard covers(.mayLease(reservation)) else { return false }
+        return clients[reservation.client]?.grantedIn.take() == reservation.service
+    }
 
     /// Counts the rows of a previewed report. Returns whether they may be logged.
     mutating func admits(_ preview: ReportPreview, of report: Command) -> Bool {
@@ -65,7 +82,7 @@ struct KnownCallers: Sendable {
     /// Whether the admission query can be skipped.
     func covers(_ check: Query) -> Bool {
         if case .mayLease(let reservation) = check {
-            return clients[reservation.client]?.matches(reservation.secret) ?? false
+            return clients[reservation.client]?.secret.matches(reservation.secret) ?? false
         }
         if case .lease(let lease, let client, let secret) = check {
             return holder(of: lease, client, secret) != nil
@@ -85,7 +102,7 @@ struct KnownCallers: Sendable {
     /// A full cache is cleared. That costs one query per caller.
     private mutating func note(_ client: ClientID, _ secret: SecretHash) {
         if clients.count >= Limits.knownCallers { clients = [:] }
-        clients[client] = secret
+        clients[client] = Client(secret: secret)
     }
 
     private mutating func note(_ lease: LeaseID, _ holder: Holder) {

@@ -4,7 +4,7 @@ import Values
 
 /// Executes a ``LeaseOrder``: queue, preview, count, reserve, fill, answer (see the Protocols page).
 ///
-/// Nothing is logged until a shard's preview shows work for the client (I24).
+/// Nothing is logged until a shard's preview shows work for the client, unless its last request was granted (I24).
 /// The home shard commits the reservation first. Then the slots are filled in parallel, each at the shard that it
 /// names. The client is answered as soon as the grants are committed; the home shard records them shortly afterwards.
 /// One pass through these steps is an *attempt*.
@@ -42,6 +42,8 @@ struct LeaseExchange: Operation {
     /// The leases of finished attempts. Once there is one, the request no longer waits, and a failed reservation only
     /// ends the attempts.
     private var taken: [LeaseRecord] = []
+    /// Whether a shard has granted a lease to this request, and not only to an earlier one with its key.
+    private var hasNewLease: Bool = false
     /// Whether the client is being unregistered. Its leases are being cancelled, so no further one is taken. It is never
     /// reset.
     private var isEnding: Bool = false
@@ -105,6 +107,7 @@ struct LeaseExchange: Operation {
 
     mutating func begin(in node: inout NodeContext) {
         poll = LongPoll(until: node.now.monotonic + .seconds(order.waitSeconds))
+        search.followsGrant = node.leasing.takeGrant(before: reservation, at: home)
         if node.leasing.enterQueue(of: client, key: order.key?.key) { attempt(in: &node) }
     }
 
@@ -336,6 +339,7 @@ struct LeaseExchange: Operation {
         case .giveUp: node.propose(.exhausted(slot: ask.slot, lease: ask.lease), to: home)
         case .take(let lease):
             budget.spend(lease.users.count)
+            hasNewLease = true
             node.leasing.settle(slot: ask.slot, granted: lease, at: home)
         case .settle(let lease): node.leasing.settle(slot: ask.slot, granted: lease, at: home)
         case .leaveToSettlement:
@@ -389,6 +393,8 @@ struct LeaseExchange: Operation {
     }
 
     private mutating func handOut(in node: inout NodeContext) {
+        // Without a preview, a vouched client could get what it has given back while other shards have other work.
+        if hasNewLease, !search.hasMissed, !isVouched { node.leasing.noteGranted(reservation, at: home) }
         let answer = LeaseAnswer(
             requested: order.count, cap: homeAnswer?.cap ?? 0, outstanding: outstanding ?? 0, leases: taken,
             retryAfterSeconds: nil)

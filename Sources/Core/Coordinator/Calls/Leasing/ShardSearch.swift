@@ -22,6 +22,12 @@ struct ShardSearch: Sendable {
     private var exhausted: Set<ShardLane> = []
     /// The earliest end of a cool-down that the previews have shown.
     private(set) var coolDownEnd: Timestamp?
+    /// Whether the client's last request was granted. It holds for one attempt.
+    var followsGrant: Bool = false
+    /// Whether this attempt assumes that the first shards have work, without a preview.
+    private var isGuessing: Bool = false
+    /// Whether a shard has had no bucket for the client, although its hint showed one.
+    private(set) var hasMissed: Bool = false
 
     init(for service: ServiceName) { self.service = service }
 
@@ -32,9 +38,19 @@ struct ShardSearch: Sendable {
     mutating func beginAttempt(in leasing: inout LeasingContext) {
         urgent = leasing.shuffledShards(of: service, lane: .urgent, without: exhausted)
         normal = leasing.shuffledShards(of: service, lane: .normal, without: exhausted)
-        lanesWithWork = []
+        isGuessing = exchange(&followsGrant, with: false) && beginsWithPlenty(by: leasing)
+        lanesWithWork = isGuessing ? Set(Lane.allCases) : []
         lastResorts = []
         hasPreviewed = false
+    }
+
+    /// A shard's last bucket may be gone before the hints say so, and a wrong guess costs three log entries.
+    private func beginsWithPlenty(by leasing: LeasingContext) -> Bool {
+        Lane.allCases.allSatisfy { lane in
+            shards(in: lane).prefix(1).allSatisfy {
+                leasing.hintedBuckets(of: service, at: ShardLane(shard: $0, lane: lane)) > 1
+            }
+        }
     }
 
     /// Whether each lane has no shard left, or begins with one whose preview has shown work.
@@ -54,6 +70,7 @@ struct ShardSearch: Sendable {
             lanesWithWork.insert(place.lane)
             return
         }
+        hasMissed = true
         if preview.work == .givenBack { lastResorts.append(place) }
         exhausted.insert(place)
         coolDownEnd = [coolDownEnd, preview.coolDownEnd].compactMap(\.self).min()
@@ -72,7 +89,9 @@ struct ShardSearch: Sendable {
     }
 
     mutating func noteRefusal(of ask: SlotAsk) {
-        exhausted.insert(ShardLane(shard: ask.lease.shard, lane: ask.lane))
+        hasMissed = true
+        // After a wrong guess, the next attempt previews the shard. Only that shows a cool-down's end.
+        if !isGuessing { exhausted.insert(ShardLane(shard: ask.lease.shard, lane: ask.lane)) }
     }
 
     /// The shards of this attempt that may still have work in the lane, in their order.
