@@ -413,8 +413,17 @@ struct LeasingContext: Sendable {
 
     // The budgets of networks: see `SourceCounts`.
     mutating func requestRoom(for users: Int, from source: Source, _ next: Continuation) {
-        let tally = SourceTally(source: source, wanted: users)
-        node.send([tally], to: node.sources.shard(of: source), ticket: node.agenda.ticket(next))
+        let ticket: Ticket = node.agenda.ticket(next)
+        if node.sources.takeCredit(users, for: source) { return node.agenda.complete(ticket, with: .room(users)) }
+        node.send([SourceTally(source: source, wanted: users)], to: node.sources.shard(of: source), ticket: ticket)
+    }
+    /// The room that a reply gives its request; `nil` if nobody has counted. The node keeps the rest as credit.
+    mutating func takeRoom(for wanted: Int, from source: Source, in reply: Reply) -> Int? {
+        guard case .room(let users) = reply else { return nil }
+        if users > wanted {
+            node.sources.keepCredit(users - wanted, for: source, budget: node.sourceBudget, in: &node.agenda)
+        }
+        return min(users, wanted)
     }
     mutating func roomWithoutCount(for users: Int, from source: Source) -> Int {
         node.sources.roomWithoutCount(users, for: source, budget: node.sourceBudget, in: &node.agenda)

@@ -93,6 +93,10 @@ package enum Limits {
     static let resultsDelay = Duration.seconds(1)
     /// Each node may use a tenth of a network's budget while the leader that counts it is unavailable.
     static let uncountedShare = 10
+    /// A node's credit in one network's budget: enough for so many requests, and at most so many users. A crash can lose it.
+    static let credit: (requests: Int, users: Int) = (16, 4096)
+    /// Unused credit goes back after this time, so a lowered budget or a busier node does not wait long for it.
+    static let creditLife: Duration = .seconds(1)
     /// The retry delay when a network's budget is exhausted. Results from its other clients soon make room.
     static let sourceRetrySeconds = 5
 

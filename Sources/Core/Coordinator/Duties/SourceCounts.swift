@@ -46,6 +46,8 @@ struct SourceCounts: Sendable {
     private var unsent: [[Source: SourceTally]]
     /// Users that this node showed while the counting leader was unavailable, and that no leader has counted yet.
     private var uncounted: [Source: Int] = [:]
+    private var credit: RoomCredit = RoomCredit()
+    private var offers: CreditOffers = CreditOffers()
     private var timer = EarliestTimer()
     /// When counts were last written.
     private var lastWrite = Duration.zero
@@ -147,6 +149,33 @@ struct SourceCounts: Sendable {
         }
         if unwritten.contains(where: { !$0.isEmpty }) { schedule(within: Limits.sourceDelay, in: &agenda) }
         return writes
+    }
+
+    // MARK: Credit
+
+    /// Like ``count(_:at:budget:in:)``, but the room may include credit.
+    mutating func countForPeer(_ tallies: [SourceTally], at shard: ShardID, budget: Int, in agenda: inout Agenda)
+        -> Int?
+    {
+        guard let room = count(tallies, at: shard, budget: budget, in: &agenda) else { return nil }
+        guard room > 0, let tally = tallies.last, let use = counted[shard.index]?[tally.source] else { return room }
+        let spare: Int = use.room(in: budget, at: agenda.now.wall) - budget
+        let offer = SourceTally(
+            source: tally.source, wanted: offers.offer(after: tally, spare: spare, at: agenda.now.monotonic))
+        return room + (count([offer], at: shard, budget: budget, in: &agenda) ?? 0)
+    }
+
+    mutating func takeCredit(_ users: Int, for source: Source) -> Bool { credit.take(users, for: source) }
+
+    mutating func keepCredit(_ users: Int, for source: Source, budget: Int, in agenda: inout Agenda) {
+        let excess: Int = credit.add(users, for: source, at: agenda.now.monotonic)
+        if excess > 0 { note(SourceTally(source: source, returned: excess), budget: budget, in: &agenda) }
+        schedule(within: Limits.creditLife, in: &agenda)
+    }
+
+    mutating func returnExpiredCredit(budget: Int, in agenda: inout Agenda) {
+        for tally in credit.takeExpired(at: agenda.now.monotonic) { note(tally, budget: budget, in: &agenda) }
+        if let end = credit.end { timer.set(.sources, at: end, in: &agenda) }
     }
 
     // MARK: Counts kept on other nodes

@@ -55,6 +55,7 @@ extension NodeState {
     mutating func sendSources() {
         guard sources.isDue(at: now.monotonic) else { return }
         writeSources()
+        sources.returnExpiredCredit(budget: sourceBudget, in: &agenda)
         sources.sendQueued(in: &agenda)
     }
 

@@ -131,7 +131,7 @@ extension NodeState {
             }
             serveHere(call, ticket: ticket)
         case .sources(let shard, let tallies):
-            let room = sources.count(tallies, at: shard, budget: sourceBudget, in: &agenda)
+            let room = sources.countForPeer(tallies, at: shard, budget: sourceBudget, in: &agenda)
             return room.map { .room($0) } ?? notLeaderAnswer(of: call)
         case .drain(let home): drainHere(toward: home, ticket: ticket)
         case .report: return .report(report)

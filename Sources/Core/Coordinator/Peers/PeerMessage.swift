@@ -137,7 +137,8 @@ package enum CallAnswer: Sendable {
     case found(QueryResult)
     /// The outcome and a registry version that includes it. The caller waits until its own copy has that version.
     case registry(RegistryOutcome, version: UInt64)
-    /// The tallies were counted. The value is how many of the last tally's wanted users fit in the budget.
+    /// The tallies were counted. The value is how many of the last tally's wanted users fit in the budget. Anything
+    /// beyond those is ``RoomCredit``.
     case room(Int)
     case drained
     case report(NodeReport)

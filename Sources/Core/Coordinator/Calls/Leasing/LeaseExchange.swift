@@ -230,7 +230,7 @@ struct LeaseExchange: Operation {
     /// request may be a replay or be refused for another reason.
     private mutating func handleRoom(_ reply: Reply, in node: inout NodeContext) {
         guard case .counting(let wanted) = phase else { return }
-        let counted: Int? = if case .room(let users) = reply { users } else { nil }
+        let counted: Int? = node.leasing.takeRoom(for: wanted, from: order.source, in: reply)
         if isEnding || isAbandoned {
             budget.receive(counted ?? 0)
             return concludeEmpty(in: &node)
