@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -56,10 +57,11 @@ class ClientTest(unittest.TestCase):
             f"{method.upper()} {path}": operation for path, item in self.document["paths"].items() for method, operation in item.items()
         }
 
-    def launch(self, *words: str) -> None:
+    def launch(self, *words: str) -> subprocess.Popen[bytes]:
         process = subprocess.Popen(words, cwd=self.folder, env=self.environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
+        return process
 
     def shell(self, commands: str, check: bool = True) -> subprocess.CompletedProcess[str]:
         words = ["bash", "-ec", 'dmcheck() { command "$0" "$@"; }\n' + commands, built_program()]
@@ -93,15 +95,50 @@ class ClientTest(unittest.TestCase):
         for example, answer in zip(blocks("json"), answers, strict=True):
             self.assertTrue(shows(json.loads(example), answer), answer)
 
-    def test_the_manuals_program(self) -> None:
-        # The program finds a lease of its earlier run, and then takes a new one.
-        self.call("PUT", "/v1/clients/7", {"screenName": "my_client", "secret": SECRET})
-        self.shell("dmcheck users add --user bo.example --mark")
-        self.lease("dmcheck-bluesky")
-        self.shell("dmcheck users add --user cy.example --mark")
+    def launch_program(self, hangs_at: int = 0) -> subprocess.Popen[bytes]:
+        """The manual's program, which renews more often. It notes each look-up, and never ends the one with that number."""
+        look_up = f"""
+    ASKED.append(user)
+    with open("asked", "a") as file:
+        print(user["screenName"], file=file)
+    if len(ASKED) == {hangs_at}:
+        threading.Event().wait()"""
+        program = "ASKED = []\n" + blocks("python")[0].replace("def check(user):", "def check(user):" + look_up).replace("wait(5)", "wait(0.2)")
         self.environment |= {"URL": f"https://127.0.0.1:{PORT}", "CA": str(self.authority), "ID": "7", "SECRET": SECRET}
-        self.launch(sys.executable, "-c", blocks("python")[0])
-        wait_until(lambda: json.loads(self.shell("dmcheck counts --json").stdout)["done"] == 2, "the program has reported")
+        return self.launch(sys.executable, "-c", program)
+
+    def asked(self) -> list[str]:
+        (self.folder / "asked").touch()
+        return (self.folder / "asked").read_text().split()
+
+    def begin_job(self) -> subprocess.Popen[bytes]:
+        """Returns a copy of the program that has begun the second of 30 look-ups, and hangs there."""
+        self.shell("dmcheck users add --mark " + " ".join(f"--user user{number}.example" for number in range(30)))
+        copy = self.launch_program(hangs_at=2)
+        wait_until(lambda: len(self.asked()) == 2, "the program is at its second account")
+        return copy
+
+    def done(self) -> int:
+        return json.loads(self.shell("dmcheck counts --json").stdout)["done"]
+
+    def test_the_manuals_program_keeps_a_short_lease_to_itself(self) -> None:
+        self.begin_job()
+        [lease] = self.call("GET", "/v1/leases")[1]["items"]
+        self.assertEqual(lease["remaining"], 19)
+        path = f"/v1/leases/{lease['id']}"
+        wait_until(lambda: self.call("GET", path)[1]["deadline"] > lease["deadline"], "the lease is renewed during a look-up")
+        self.assertLessEqual(datetime.fromisoformat(lease["deadline"]) - datetime.now(UTC), timedelta(seconds=31))
+        self.launch_program()
+        wait_until(lambda: self.done() == 11, "a second copy has answered the other accounts")
+        self.assertEqual([len(self.asked()), len(set(self.asked()))], [12, 12])
+
+    def test_the_other_copies_finish_when_one_is_killed(self) -> None:
+        self.shell("dmcheck service set dmcheck-bluesky leaseSeconds=3 graceSeconds=1")
+        copy = self.begin_job()
+        self.launch_program()
+        self.launch_program()
+        copy.kill()
+        wait_until(lambda: self.done() == 30, "the other copies have answered all accounts")
 
     def test_the_examples(self) -> None:
         sent: set[tuple[str, str]] = set()
