@@ -66,6 +66,8 @@ package struct ExportedUser: Model {
     @Nullable(.valid(.verdict)) package var unconfirmedVerdict: String? = nil
     /// With the flag `renamed`.
     package var currentName: String?
+    /// The checker's note, in a service of one's own.
+    package var note: String?
 
     package init() {}
 }

@@ -110,6 +110,7 @@ struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph, UsesIdenti
     func export(_ service: ServiceName, _ page: Page) throws -> QueryResult {
         let (rows, next) = try scan(Page(after: page.after, limit: page.limit), prefix: nil, limit: page.limit)
         var items: [ExportRow] = []
+        let hasNotes: Bool = ExportRow.hasNotes(in: service)
         for user in rows {
             guard let reference = try listed(user) else { continue }
             let last: TaskKey? = try tasks.latest(of: user, service: service)
@@ -128,6 +129,7 @@ struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph, UsesIdenti
                 row.flags = findings.flags
                 row.unconfirmedVerdict = findings.unconfirmed?.row.verdict
             }
+            if hasNotes, let current { row.note = try observations.note(of: current, upTo: last) }
             if user.marks.contains(.aliases), let asked = context.service(service),
                 let newer = try nameObservations.aliasAnswer(about: user, from: asked, after: row.validFrom),
                 newer.verdict != row.verdict

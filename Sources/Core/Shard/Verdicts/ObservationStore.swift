@@ -116,13 +116,23 @@ final class ObservationStore {
     ///
     /// A verdict that no revert has touched ends all earlier verdicts, so older checks are not read.
     func currentRecord(upTo last: TaskKey?, service: ServiceName) throws -> VerdictRecord? {
+        try VerdictHistory(recentTasks(upTo: last), service: service, only: nil).records.last { $0.validTo == nil }
+    }
+
+    /// The latest note among the observations that make the ``currentRecord(upTo:service:)``.
+    func note(of record: VerdictRecord, upTo last: TaskKey?) throws -> String? {
+        let sources: [Observation] = try recentTasks(upTo: last).flatMap(\.observations)
+        return sources.last { record.leases.contains($0.lease) && $0.row.details.hasNote }?.row.details.note
+    }
+
+    private func recentTasks(upTo last: TaskKey?) throws -> [ObservedTask] {
         var checks = CheckReader(upTo: last, in: self)
         var tasks: [ObservedTask] = []
         while let check = try checks.next() {
             tasks.insert(contentsOf: check.tasks, at: 0)
             if !check.wasEverReverted, !check.decisions().isEmpty { break }
         }
-        return VerdictHistory(tasks, service: service, only: nil).records.last { $0.validTo == nil }
+        return tasks
     }
 
     /// The verdict that the service's task `last` and those before it make. It reads back to the last check that decided.

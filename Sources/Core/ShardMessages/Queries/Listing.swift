@@ -137,6 +137,15 @@ package struct ExportRow: Hashable, Sendable, PackedRecord {
     /// The new name, if `flags` says that there is one.
     package var currentName: ScreenName?
 
+    /// The checker's note. It travels among the named fields, which every release can read.
+    package var note: String? {
+        get { if case .text(let text) = details["note"] { text } else { nil } }
+        set { details["note"] = newValue.map { .text($0) } }
+    }
+
+    /// Only in a service of one's own is the note a part of the answer.
+    package static func hasNotes(in service: ServiceName) -> Bool { !service.isBuiltIn }
+
     package init(
         user: UserReference, state: TaskState, verdict: Verdict?, conditional: Bool, validFrom: Timestamp?,
         clients: [ClientID], details: ResultDetails = ResultDetails()

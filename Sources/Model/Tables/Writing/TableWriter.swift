@@ -125,21 +125,26 @@ extension [UInt8] {
         for column in 0..<Swift.max(width, cells.count) {
             if column > 0 { append(separator) }
             guard column < cells.count else { continue }
-            var text: String = FormulaGuard.added(to: cells[column].text)
-            text.withUTF8 { text in
-                let isQuoted = text.contains {
-                    $0 == separator || $0 == .quote || $0 == .lineFeed || $0 == .carriageReturn
-                }
-                guard isQuoted else { return append(contentsOf: text) }
-                append(.quote)
-                for byte in text {
-                    if byte == .quote { append(.quote) }
-                    append(byte)
-                }
-                append(.quote)
-            }
+            append(cell: cells[column].text, separator: separator)
         }
         append(.lineFeed)
+    }
+
+    /// Appends a text as one cell of CSV or TSV.
+    package mutating func append(cell: String, separator: UInt8) {
+        var text: String = FormulaGuard.added(to: cell)
+        text.withUTF8 { text in
+            let isQuoted = text.contains {
+                $0 == separator || $0 == .quote || $0 == .lineFeed || $0 == .carriageReturn
+            }
+            guard isQuoted else { return append(contentsOf: text) }
+            append(.quote)
+            for byte in text {
+                if byte == .quote { append(.quote) }
+                append(byte)
+            }
+            append(.quote)
+        }
     }
 
     mutating func append(object cells: [Cell], keys: [String]) {

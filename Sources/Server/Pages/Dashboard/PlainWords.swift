@@ -38,6 +38,16 @@ package enum PlainWords {
         }
     }
 
+    /// A service of one's own asks another question, so its `dm` is only a yes.
+    static func verdict(_ name: String, in service: String?) -> String {
+        let isOwn: Bool = service.flatMap { ServiceName($0) }?.isBuiltIn == false
+        return switch Verdict(name: name) {
+        case .dm where isOwn: "Yes"
+        case .nonDM where isOwn: "No"
+        default: verdict(name)
+        }
+    }
+
     static func state(ofTask state: String) -> String {
         ["unmarked": "not asked", "pending": "waiting", "bucketed": "waiting", "leased": "being checked"][state]
             ?? state

@@ -112,19 +112,21 @@ extension HTML {
 
     static func validTo(_ end: Date?) -> HTML { end.map(time) ?? pill("current", "good") }
 
-    static func verdict(_ verdict: String, conditional: Bool, flags: [String]?, _ more: [String: JSONValue]) -> HTML {
+    static func verdict(
+        _ verdict: String, in service: String, conditional: Bool, flags: [String]?, _ more: [String: JSONValue]
+    ) -> HTML {
         var fields: [String: JSONValue] = more
         fields["flags"] = flags.map { .string($0.joined(separator: " ")) }
         return
-            "<b>\(PlainWords.verdict(verdict))</b>\(conditional ? " (follows the checker)" as HTML : "")\(fields.isEmpty ? "" : details(fields))"
+            "<b>\(PlainWords.verdict(verdict, in: service))</b>\(conditional ? " (follows the checker)" as HTML : "")\(fields.isEmpty ? "" : details(fields, in: service))"
     }
 
-    private static func details(_ details: [String: JSONValue]) -> HTML {
+    private static func details(_ details: [String: JSONValue], in service: String?) -> HTML {
         wrapping(
             details.sorted { $0.key < $1.key }.map { name, value -> HTML in
                 let label: String = PlainWords.phrase(name)
                 if case .integer(let number) = value { return "\(label): \(Int(number))" }
-                return "\(label): \(name == "verdict" ? PlainWords.verdict(value.text) : value.text)"
+                return "\(label): \(name == "verdict" ? PlainWords.verdict(value.text, in: service) : value.text)"
             })
     }
 
@@ -137,7 +139,9 @@ extension HTML {
                 item.status == "unused" ? "unused" : pill(item.status, item.status == "current" ? "good" : "bad")
             return [
                 party(item.base), "\(PlainWords.service(item.service))",
-                verdict(item.verdict, conditional: item.followsChecker, flags: item.flags, item.details), status,
+                verdict(
+                    item.verdict, in: item.service, conditional: item.followsChecker, flags: item.flags, item.details),
+                status,
                 time(item.at), item.note.map { wrapping(["\($0)"]) } ?? "",
             ]
         }
@@ -159,7 +163,7 @@ extension HTML {
             }
             let named: [HTML] = [column("service") { "\(PlainWords.service($0))" }, column("client", names.link)]
             return [time(event.at), "\(PlainWords.phrase(event.kind))"] + named.dropLast(namesVolunteer ? 0 : 1) + [
-                details(rest)
+                details(rest, in: event.fields["service"]?.text)
             ]
         }
     }

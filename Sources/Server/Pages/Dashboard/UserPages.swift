@@ -175,7 +175,7 @@ struct UserPages {
         ) {
             [
                 "\(PlainWords.service($0.service))",
-                .verdict($0.verdict, conditional: $0.conditional, flags: $0.flags, $0.details),
+                .verdict($0.verdict, in: $0.service, conditional: $0.conditional, flags: $0.flags, $0.details),
                 .time($0.validFrom),
                 .validTo($0.validTo), .wrapping($0.clients.map(names.link)),
             ]

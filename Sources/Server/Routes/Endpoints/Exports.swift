@@ -16,7 +16,9 @@ extension Endpoints {
         switch (subject, format) {
         case (.users, .ndjson):
             return try await exportUsers(operation, call, as: NDJSONExport<ExportRow> { $1.write($0) })
-        case (.users, .csv): return try await exportUsers(operation, call, as: CSVExport.users)
+        case (.users, .csv):
+            let hasNotes: Bool = operation.service.map(ExportRow.hasNotes(in:)) ?? false
+            return try await exportUsers(operation, call, as: CSVExport<ExportRow>.users(withNotes: hasNotes))
         case (.doNotContact, .ndjson):
             return try await exportMarks(operation, call, as: NDJSONExport<MarkedAccount> { $1.write($0) })
         case (.doNotContact, .csv):
@@ -145,7 +147,7 @@ extension Endpoints {
     }
 }
 
-/// A file format. No value needs escaping: there are only names, ids, words and times.
+/// A file format. Only a note needs escaping: the other values are names, ids, words and times.
 private protocol FileFormat<Item>: Sendable {
     associatedtype Item: Hashable & Sendable
     var contentType: String { get }
@@ -182,15 +184,21 @@ private struct CSVExport<Item: Hashable & Sendable>: FileFormat {
 }
 
 extension CSVExport<ExportRow> {
-    static let users = CSVExport(
-        header: "screenName,accountID,state,verdict,conditional,validFrom,clients,flags,unconfirmedVerdict\r\n"
-    ) {
-        row in
-        [
-            row.user.screenName.folded, row.user.accountID?.text ?? "", row.state.rawValue, row.verdict?.name ?? "",
-            row.conditional ? "true" : "false", row.validFrom?.text ?? "",
-            row.clients.map(\.description).joined(separator: " "), row.flags.text, row.unconfirmedVerdict?.name ?? "",
-        ]
+    static func users(withNotes: Bool) -> CSVExport<ExportRow> {
+        let headings: String =
+            "screenName,accountID,state,verdict,conditional,validFrom,clients,flags,unconfirmedVerdict"
+        return CSVExport(header: headings + (withNotes ? ",note\r\n" : "\r\n")) { row in
+            let cells: [String] = [
+                row.user.screenName.folded, row.user.accountID?.text ?? "", row.state.rawValue, row.verdict?.name ?? "",
+                row.conditional ? "true" : "false", row.validFrom?.text ?? "",
+                row.clients.map(\.description).joined(separator: " "), row.flags.text,
+                row.unconfirmedVerdict?.name ?? "",
+            ]
+            guard withNotes else { return cells }
+            var note: [UInt8] = []
+            note.append(cell: row.note ?? "", separator: UInt8(ascii: ","))
+            return cells + [String(decoding: note, as: UTF8.self)]
+        }
     }
 }
 
