@@ -12,6 +12,15 @@ package struct CheckerOutput {
     private var unread: ArraySlice<UInt8> = []
     private var hasEnded: Bool = false
     private var lines: Int = 0
+    /// The names, in lower case, whose lists have begun, and those whose lists have an invalid page.
+    private var begun: Set<String> = []
+    private var spoiled: Set<String> = []
+
+    /// A line that was meant as a page of a list.
+    private struct InvalidPage: Decodable {
+        let screenName: String
+        let related: JSONValue
+    }
 
     package init(of command: String, users: Int, isForLists: Bool) {
         self.command = command
@@ -32,14 +41,27 @@ package struct CheckerOutput {
             guard !text.isTooLong else {
                 throw CheckerFailure("'\(command)' writes a line of more than \(lineBytes) bytes")
             }
-            let line = CheckerLine(String(decoding: text.bytes, as: UTF8.self))
+            let line = CheckerLine(String(decoding: text.bytes, as: UTF8.self), continuing: begun)
 
             // `maxConnections` limits the lines that continue a list.
             if !isForLists || line?.continuesList != true { lines += 1 }
             guard lines <= mostLines else { throw CheckerFailure("'\(command)' writes too much: \(lines) lines") }
-            if let line { return line }
+            if let line, !isForLists || admit(line, readFrom: text.bytes) { return line }
         }
         return nil
+    }
+
+    /// Drops the rest of a list after an invalid page. Otherwise the accounts on that page would seem to have left it.
+    private mutating func admit(_ line: CheckerLine, readFrom bytes: some Sequence<UInt8>) -> Bool {
+        if case .result(let result) = line {
+            let name: String = result.screenName.lowercased()
+            if line.continuesList { begun.insert(name) }
+            return !spoiled.contains(name)
+        }
+        if let page = try? JSONCoding.decode(InvalidPage.self, from: bytes) {
+            spoiled.insert(page.screenName.lowercased())
+        }
+        return true
     }
 }
 

@@ -67,7 +67,8 @@ public struct CheckResult: Hashable, Sendable {
     /// FieldDescription("language", .optional(.text), .length(2...8), note: "the language of the profile")
     /// ```
     ///
-    /// The shape is a text, an integer, a number, a flag or a time. The node then validates, stores and shows the field.
+    /// The shape is a text, an integer, a number, a flag or a time, and the rule a range, a length or a choice of words.
+    /// The node then validates, stores and shows the field.
     package static let detailFields: [FieldDescription] = [
         FieldDescription(
             "listSize", .optional(.integer), .range(0...Int(Int32.max)),

@@ -1,11 +1,17 @@
 """A real node keeps the wrong workers from a service, and tells the operator what keeps the right ones from it."""
 
+import csv
+import io
+import os
+import pty
+import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-from nodes import Node, dmcheck, succeed, wait_until
+from machine import built_program
+from nodes import ENVIRONMENT, PATIENCE_SECONDS, Node, dmcheck, succeed, wait_until
 
 SECRET = "s" * 43
 CHECKER = """import json, sys
@@ -51,10 +57,45 @@ class Workers(unittest.TestCase):
         advice = self.operate("stats")
         self.assertIn("dmcheck work --service chats --checker exec:COMMAND", advice)
         self.assertNotIn("--checker bluesky", advice)
-        (self.folder / "checker.py").write_text(CHECKER)
-        checker = f"exec:{sys.executable} {self.folder}/checker.py"
-        self.operate("work", "--service", "chats", "--checker", checker, "--limit", "2", "--profile", self.folder / "ann.json")
+        succeed(*self.work_with(CHECKER))
         self.assertEqual([row["verdict"] for row in self.node.lines("GET", "/v1/export?service=chats")], ["non_dm"] * 2)
+
+    def work_with(self, program):
+        """The words of a worker that makes two look-ups for the service."""
+        (self.folder / "checker.py").write_text(program)
+        checker = f"exec:{sys.executable} {self.folder}/checker.py"
+        return ["work", "--service", "chats", "--checker", checker, "--limit", "2", "--profile", self.folder / "ann.json", *self.place]
+
+    def test_such_a_service_exports_its_notes_and_has_words_of_its_own(self):
+        self.add_service()
+        note = '=1+1, "ü"\nmore'
+        succeed(*self.work_with(CHECKER.replace('"non_dm"', f'"dm", "note": {note!r}')))
+        self.assertEqual([row["note"] for row in self.node.lines("GET", "/v1/export?service=chats")], [note] * 2)
+        rows = csv.DictReader(io.StringIO(self.operate("export", "--service", "chats", "--format", "csv")))
+        self.assertEqual([row["note"] for row in rows], ["'" + note] * 2)
+        self.assertNotIn("note", self.operate("export", "--service", "dmcheck-bluesky", "--format", "csv"))
+        token = (self.node.data / "operator.token").read_text().strip()
+        page = self.node.exchange("GET", "/dashboard/users/ann.example", None, {"Authorization": f"Bearer {token}"})[1].decode()
+        self.assertIn("<b>Yes</b>", page)
+        self.assertIn("verdict: Yes", page)
+        self.assertNotRegex(page, r"Accepts messages(?!\?)")
+
+    def test_a_result_that_the_node_would_refuse_is_a_failure_of_the_checker(self):
+        self.add_service()
+        run = dmcheck(*self.work_with(CHECKER.replace('"non_dm"', '"dm", "accountID": ""')))
+        self.assertEqual(run.returncode, 1)
+        self.assertIn("invalid result (accountID must be an id on Bluesky", run.stderr)
+
+    def test_a_checker_that_asks_at_the_terminal_fails(self):
+        self.add_service()
+        for program in ["import getpass; getpass.getpass()", "open('/dev/tty').readline()"]:
+            screen, terminal = pty.openpty()
+            self.addCleanup(os.close, screen)
+            self.addCleanup(os.close, terminal)
+            words = ["setsid", "--ctty", built_program(), *self.work_with(program)]
+            run = subprocess.run(words, env=ENVIRONMENT, stdin=terminal, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+            self.assertEqual(run.returncode, 1)
+            self.assertIn("asks at the terminal", run.stderr)
 
     def test_a_new_service_without_the_setting_gets_a_warning_and_a_built_in_one_refuses_it(self):
         self.assertIn("service set plain ownChecker=true", self.operate("service", "set", "plain", "--platform", "bluesky"))

@@ -74,6 +74,26 @@ struct ExecCheckerTests {
         #expect(text.hasSuffix("hello"))
     }
 
+    @Test("a list with an invalid page is not completed, but a later page may have only invalid names")
+    func invalidPage() async throws {
+        let pages: [String] = [
+            #"{"screenName":"a","related":[{"screenName":"x"}],"complete":false}"#,
+            #"{"screenName":"a","related":[{"screenName":"y","accountID":""}],"complete":false}"#,
+            #"{"screenName":"a","related":[{"screenName":"z"}]}"#,
+            #"{"screenName":"b","related":[{"screenName":"x"}],"complete":false}"#,
+            #"{"screenName":"b","related":[{"screenName":"no name"}]}"#,
+        ]
+        let job = ListJob(
+            service: ListService(name: "followers", direction: .followers, maxConnections: 10),
+            users: ["a", "b"].map { UserReference(screenName: $0) })
+        let (lines, feed) = AsyncStream.makeStream(of: CheckerLine.self)
+        try await ExecChecker(command: "echo '\(pages.joined(separator: "\n"))'").list(job) { feed.yield($0) }
+        feed.finish()
+        var completed: [String] = []
+        for await case .result(let result) in lines where result.isFinal { completed.append(result.screenName) }
+        #expect(completed == ["b"])
+    }
+
     @Test("lines may end in any usual way or not at all, and may come in pieces")
     func lineEnds() async {
         let row = #"{"screenName":"%s",%s"verdict":"dm"}"#

@@ -40,14 +40,20 @@ package enum CheckerLine: Hashable, Sendable {
     /// The platform's rate limit allows no further request for this long.
     case pause(seconds: Double)
 
-    /// Reads a line of NDJSON; `nil` for a blank one.
-    package init?(_ line: some StringProtocol) {
+    /// Reads a line of NDJSON; `nil` for a blank one. What a node would refuse is no result.
+    ///
+    /// - Parameter begun: the names, in lower case, whose lists have entries in earlier lines.
+    package init?(_ line: some StringProtocol, continuing begun: Set<String> = []) {
         guard line.utf8.contains(where: { $0 > 0x20 }) else { return nil }
+        func invalid(_ reason: String) -> CheckerLine {
+            .remark("the checker wrote an invalid result (\(reason)): \(line.prefix(200))")
+        }
         do {
-            self = .result(try JSONCoding.decode(CheckResult.self, from: line.utf8))
+            let result: CheckResult = try JSONCoding.decode(CheckResult.self, from: line.utf8)
+            let fault: String? = result.fault(beginsList: !begun.contains(result.screenName.lowercased()))
+            self = fault.map(invalid) ?? .result(result)
         } catch {
-            let reason = (error as? DecodingError)?.fault ?? "it cannot be read"
-            self = .remark("the checker wrote an invalid result (\(reason)): \(line.prefix(200))")
+            self = invalid((error as? DecodingError)?.fault ?? "it cannot be read")
         }
     }
 }

@@ -42,17 +42,27 @@ package struct HTTPChecker: Checker {
     }
 
     /// Goes on after a failure, unless it is one of several in a row. The run fails in any case, so that the volunteer
-    /// asks again about the users without a result.
+    /// asks again about the users without a result. A `429` ends the run, and is no failure.
     private func ask(
         about users: [UserReference], for service: ListService?, say: @Sendable (CheckerLine) async -> Void
     ) async throws {
         var failures = 0
         var lastFailure: CheckerFailure?
+        var lastRemark: String?
         for user in users {
             try Task.checkCancellation()
             do {
-                await say(try await ask(about: user, for: service))
+                let line: CheckerLine = try await ask(about: user, for: service)
+                if case .remark(let text) = line { lastRemark = text }
+                await say(line)
                 failures = 0
+            } catch PlatformFailure.wait(let seconds) {
+                // An earlier failure still counts. Otherwise its user would come first after every wait.
+                guard let failure = lastFailure?.description ?? lastRemark else {
+                    throw PlatformFailure.wait(seconds: seconds)
+                }
+                await say(.pause(seconds: seconds))
+                throw CheckerFailure(failure)
             } catch let failure as CheckerFailure {
                 failures += 1
                 lastFailure = failure
@@ -77,22 +87,25 @@ package struct HTTPChecker: Checker {
             }
         }
         request.body = .bytes(ByteBuffer(bytes: try JSONCoding.encode(user)))
-        let answer: (status: UInt, text: String)
+        let answer: PlatformResponse
         do {
             answer = try await connections.use { [request] pool in
                 try await withDeadline(seconds: seconds) {
                     let response = try await pool.http.execute(request, timeout: .milliseconds(Int64(seconds * 1000)))
                     let body = try await response.body.collect(upTo: bytes)
-                    return (response.status.code, String(buffer: body))
+                    return PlatformResponse(response, body: body)
                 }
             }
         } catch {
             throw CheckerFailure(
                 "the checker \(url) does not answer for \(user.screenName): \(AttemptError.reason(error))")
         }
+        if answer.status == 429, let seconds = answer.rateLimitPause(prefix: "ratelimit") {
+            throw PlatformFailure.wait(seconds: seconds)
+        }
         guard answer.status == 200 else {
             throw CheckerFailure("the checker \(url) answers \(answer.status) for \(user.screenName)")
         }
-        return CheckerLine(answer.text) ?? .remark("the checker \(url) gives an empty answer for \(user.screenName)")
+        return CheckerLine(answer.body) ?? .remark("the checker \(url) gives an empty answer for \(user.screenName)")
     }
 }

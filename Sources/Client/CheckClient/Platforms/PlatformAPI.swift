@@ -81,7 +81,8 @@ package struct PlatformResponse: Sendable {
         // The reset time is by the platform's clock, which may differ from ours, and is rounded to seconds.
         let now = (headers["date"].flatMap(HTTPDate.moment) ?? Date()).timeIntervalSince1970
         let untilReset = number("\(prefix)-reset").map { $0 - now + 1 }
-        let stated = [untilReset, number("retry-after")].compactMap(\.self).filter { $0 > 0 }.max()
+        let untilDate: Double? = headers["retry-after"].flatMap(HTTPDate.moment).map { $0.timeIntervalSince1970 - now }
+        let stated = [untilReset, untilDate, number("retry-after")].compactMap(\.self).filter { $0 > 0 }.max()
         let doubled: Double = min(
             Limits.unstatedRateLimitSeconds * Double(1 << min(refusals, 10)), Limits.longestUnstatedRateLimitSeconds)
         // After a repeated refusal, wait at least for the back-off, because the stated time was too short.

@@ -87,8 +87,7 @@ package final class PlatformConnection: PlatformAPI {
         return try await withDeadline(seconds: seconds) { [message, seconds] in
             let response = try await http.execute(message, timeout: .milliseconds(Int64(seconds * 1000)))
             let body = try await response.body.collect(upTo: Limits.answerBytes)
-            let headers = Dictionary(response.headers.map { ($0.name.lowercased(), $0.value) }) { first, _ in first }
-            return PlatformResponse(status: Int(response.status.code), headers: headers, body: String(buffer: body))
+            return PlatformResponse(response, body: body)
         }
     }
 
@@ -140,5 +139,12 @@ extension PlatformResponse {
         case 404, 429, 500...: return false
         default: return first == UInt8(ascii: "<")
         }
+    }
+}
+
+extension PlatformResponse {
+    init(_ response: HTTPClientResponse, body: ByteBuffer) {
+        let headers = Dictionary(response.headers.map { ($0.name.lowercased(), $0.value) }) { first, _ in first }
+        self.init(status: Int(response.status.code), headers: headers, body: String(buffer: body))
     }
 }

@@ -70,6 +70,8 @@ package struct ExecChecker: Checker {
                         _ = try? await writer.write(input)
                         try? await writer.finish()
                     }
+                    let started: pid_t = execution.processIdentifier.value
+                    group.addTask { try await refuseTerminal(to: started) }
                     var output = CheckerOutput(of: command, users: users.count, isForLists: service != nil)
                     for try await piece in execution.standardOutput {
                         piece.withUnsafeBytes { output.add($0) }
@@ -79,6 +81,7 @@ package struct ExecChecker: Checker {
                     if let line = try output.next() { await say(line) }
                     // The command closed its output, so stop writing its input.
                     group.cancelAll()
+                    try await group.waitForAll()
                 }
             }.terminationStatus
         } catch {
@@ -88,6 +91,27 @@ package struct ExecChecker: Checker {
         }
         await Self.end(leader)
         guard status.isSuccess else { throw CheckerFailure("'\(command)' ended with \(status.words)") }
+    }
+
+    /// Kills the command if it waits for the terminal. Returns when the task is cancelled.
+    ///
+    /// Its process group is in the background, so the system stops the whole group when one process reads from the
+    /// terminal or turns its echo off.
+    private func refuseTerminal(to leader: pid_t) async throws(CheckerFailure) {
+        while (try? await Task.sleep(for: .milliseconds(100))) != nil {
+            var info: siginfo_t = siginfo_t()
+            guard waitid(P_PID, id_t(leader), &info, WSTOPPED | WNOHANG | WNOWAIT) == 0 else { continue }
+            #if canImport(Darwin)
+                let cause: Int32 = info.si_status
+            #else
+                let cause: Int32 = info._sifields._sigchld.si_status
+            #endif
+            guard cause == SIGTTIN || cause == SIGTTOU else { continue }
+            kill(-leader, SIGKILL)
+            throw CheckerFailure(
+                "'\(command)' asks at the terminal, which a checker cannot use; give it its password or other input "
+                    + "in a file or a variable")
+        }
     }
 
     /// Terminates processes left in the command's process group: SIGTERM first, then SIGKILL.

@@ -37,10 +37,11 @@ struct WorkCommand: AsyncParsableCommand {
                             line, in any order, at once or at the end. Users that
                             it leaves out are given back. Any exit status except
                             0 is a failure: what was not answered is tried again.
-                            A command that hangs is ended.
+                            A command that hangs is ended. So is one that
+                            asks at the terminal.
               http:URL      posts each user as JSON to URL, and expects 200 with
                             one result as JSON; one request at a time for each of
-                            --processes.
+                            --processes. After a 429, it waits for Retry-After.
 
             Verdicts: dm, non_dm, unknown, nonexistent, protected, suspended. A result may have "flags": \
             ["followingOnly"], or conditional, optedOut, listShort or demo. x and bluesky follow the platform's rate \

@@ -1,5 +1,4 @@
 import API
-import HTTPServer
 import ShardMessages
 import Values
 
@@ -7,20 +6,26 @@ import Values
 package struct DetailField: Sendable {
     package static let all = CheckResult.detailFields.map(DetailField.init)
 
-    package let name: String
-    private let schema: JSONSchema
+    private let field: FieldDescription
 
-    package init(_ field: FieldDescription) { (name, schema) = (field.name, JSONSchema(field.shape, field.rule)) }
+    package var name: String { field.name }
+
+    package init(_ field: FieldDescription) { self.field = field }
 
     /// Returns the value to store, or `nil` if it breaks the field's rule.
     package func read(_ value: ParsedJSON) -> EventRecord.Value? {
-        guard (try? schema.check(value)) != nil else { return nil }
-        return switch schema {
-        case .string: value.string.map { .text($0) }
+        guard let stored = Self.read(value, as: field.shape) else { return nil }
+        return ResultRules.allows(stored.json, in: field) ? stored : nil
+    }
+
+    private static func read(_ value: ParsedJSON, as shape: Shape) -> EventRecord.Value? {
+        switch shape {
+        case .optional(let inner): read(value, as: inner)
+        case .text, .time: value.string.map { .text($0) }
         case .integer: value.number?.integer.map { .number($0) }
         case .number: value.number?.double.map { .real($0) }
-        case .boolean: value.boolean.map { .flag($0) }
-        case .unchecked, .array, .object, .oneOf: nil
+        case .flag: value.boolean.map { .flag($0) }
+        case .any, .list, .dictionary, .object, .either: nil
         }
     }
 }

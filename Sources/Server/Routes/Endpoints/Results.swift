@@ -67,8 +67,6 @@ private struct ReportRows {
     private var rowsWithUnknownField: Set<Int> = []
     private var count = 0
 
-    private static let outcomes = Values.Service.Schema.users.verdicts
-
     init(capacity: Int) {
         rows.reserveCapacity(capacity)
         positions.reserveCapacity(capacity)
@@ -83,18 +81,16 @@ private struct ReportRows {
             return reject(value["screenName"]?.string, .malformedRow, field: fault)
         }
         let name = ScreenName(row.screenName)
-        if let name, let account = row.accountID, account.platform != name.platform {
+        if let name, let account = row.accountID, !ResultRules.allows(account, for: name) {
             return reject(row.screenName.string, .malformedRow, field: "accountID")
         }
         wellFormed += 1
         guard let name else { return reject(row.screenName.string, .invalidScreenName) }
-        guard let verdict = Values.Verdict(name: row.verdict),
-            row.list == nil ? verdict.schema != .users : Self.outcomes.contains(verdict)
-        else {
+        guard let verdict = ResultRules.verdict(named: row.verdict, ofList: row.list != nil) else {
             return reject(row.screenName.string, .invalidVerdict)
         }
-        if let index = row.list?.firstRefusedEntry(on: name.platform) {
-            return reject(row.screenName.string, .invalidScreenName, field: "related[\(index)].screenName")
+        if row.list?.isRefused(on: name.platform) == true {
+            return reject(row.screenName.string, .invalidScreenName, field: "related[0].screenName")
         }
         if row.list?.isComplete == false, row.details.profile != nil { row.details.profile = nil }
         rows.append(
@@ -186,7 +182,7 @@ private struct ReportRow {
                 if checkedAt == nil { fault = "checkedAt" }
             } else if key == "note" {
                 details.note = member.string
-                if (details.note?.utf8.count ?? .max) > CheckResult.noteBytes { fault = "note" }
+                if details.note.map(ResultRules.allows(note:)) != true { fault = "note" }
             } else if key == "flags" {
                 if let words = Self.words(in: member) { details.flags = words } else { fault = "flags" }
             } else if key == "profile" {
@@ -228,25 +224,13 @@ private struct ReportRow {
 private struct ListFields {
     private(set) var outcome = Values.Verdict.listed.name
     /// A name is `nil` if it is missing or invalid.
-    private var related: [(name: ScreenName?, account: AccountID?)] = []
+    private var related: [ResultRules.Entry] = []
     private var number = 0
     private(set) var isComplete = true
 
     func part(on platform: Platform) -> ShardMessages.ListPart {
         ShardMessages.ListPart(
-            related: related.compactMap { Self.user($0, on: platform) }, number: number, isLast: isComplete)
-    }
-
-    /// The user for a list entry. An entry without a valid name is identified by its id; with neither, it is left out.
-    private static func user(_ entry: (name: ScreenName?, account: AccountID?), on platform: Platform) -> ShardMessages
-        .UserReference?
-    {
-        if let account = entry.account, account.platform != platform { return nil }
-        if let name = entry.name, name.platform == platform, !name.isID {
-            return ShardMessages.UserReference(screenName: name, accountID: entry.account)
-        }
-        guard let account = entry.account ?? entry.name?.id, account.platform == platform else { return nil }
-        return ShardMessages.UserReference(screenName: ScreenName(id: account), accountID: account)
+            related: related.compactMap { ResultRules.user(for: $0, on: platform) }, number: number, isLast: isComplete)
     }
 
     /// The field that contains names although the row's outcome says that there is no list.
@@ -255,10 +239,8 @@ private struct ListFields {
         return !related.isEmpty ? "related" : isComplete ? nil : "complete"
     }
 
-    /// One invalid entry does not make the others invalid. But a list that begins with only invalid entries comes from
-    /// a faulty checker, and must not be accepted as an empty list.
-    func firstRefusedEntry(on platform: Platform) -> Int? {
-        number == 0 && !related.isEmpty && related.allSatisfy { Self.user($0, on: platform) == nil } ? 0 : nil
+    func isRefused(on platform: Platform) -> Bool {
+        number == 0 && !ResultRules.allows(firstPart: related, on: platform)
     }
 
     /// Returns `false` for an unknown field, and sets `fault` for a malformed one.

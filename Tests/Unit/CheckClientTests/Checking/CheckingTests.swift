@@ -35,6 +35,15 @@ struct CheckingTests {
             (#"{"screenName":"a"}"#, "verdict is missing"),
             (#"{"screenName":"a","verdict":"dm","accountID":7}"#, "accountID"),
             (#"{"screenName":"a","verdict":"dm","checkedAt":"2026-11-24T02:08:11.042"}"#, "with a time zone"),
+            (#"{"screenName":"a","verdict":"dm","accountID":""}"#, "(accountID"),
+            (#"{"screenName":"a.example","verdict":"dm","accountID":"7"}"#, "an id on Bluesky"),
+            (#"{"screenName":"a","verdict":"dm","note":"\#(String(repeating: "ü", count: 101))"}"#, "200 bytes"),
+            (#"{"screenName":"a","verdict":"listed"}"#, "verdict cannot"),
+            (#"{"screenName":"a","outcome":"dm"}"#, "outcome cannot"),
+            (#"{"screenName":"a","outcome":"skipped","listSize":-1}"#, "(listSize"),
+            (#"{"screenName":"a","related":[],"hidden":"2"}"#, "(hidden"),
+            (#"{"screenName":"a","related":[{"screenName":"b"},{"screenName":"c","accountID":""}]}"#, "related[1]"),
+            (#"{"screenName":"a","related":[{"screenName":"b c"}]}"#, "no account on X"),
         ] {
             guard case .remark(let text) = CheckerLine(line) else {
                 Issue.record("\(line) is not read as a remark")
@@ -71,6 +80,9 @@ struct CheckingTests {
                 try await checker.check(names.map { UserReference(screenName: $0) }) { said.yield($0) }
             } catch let error as CheckerFailure {
                 failure = error
+            } catch {
+                await checker.close()
+                throw error
             }
             said.finish()
             await checker.close()
@@ -103,6 +115,25 @@ struct CheckingTests {
             "a", "b", "c", "d", "e", answers: [hangs ? .headOnly : .json(500, "broken")], seconds: hangs ? 0.3 : 15)
         #expect(asked.failure != nil)
         #expect(asked.requests.count <= Limits.checkerFailures)
+    }
+
+    @Test(
+        "a 429 ends the HTTP checker's run with a wait",
+        arguments: [
+            (["Retry-After": "60"], 60.0), ([:], 10.0),
+            (["Retry-After": "Sun, 06 Nov 1994 08:50:07 GMT", "Date": "Sun, 06 Nov 1994 08:49:37 GMT"], 30.0),
+        ] as [([String: String], Double)])
+    func httpLimit(headers: [String: String], seconds: Double) async {
+        await #expect(throws: PlatformFailure.wait(seconds: seconds)) {
+            _ = try await ask("a", "b", answers: [.json(429, "", headers: headers)])
+        }
+    }
+
+    @Test("a 429 hides no earlier failure of the same run", arguments: [500, 200])
+    func httpLimitAfterFailure(status: Int) async throws {
+        let asked = try await ask(
+            "a", "b", "c", answers: [.json(status, "broken"), .json(429, "", headers: ["Retry-After": "60"])])
+        #expect(asked.failure != nil && asked.said.last == .pause(seconds: 60) && asked.requests.count == 2)
     }
 
     @Test("a profile is created once, is private, and is read back unchanged")

@@ -61,6 +61,8 @@ struct CheckerHealth: Sendable {
         if hasPassed { failures = 0 } else { backOff(now: now) }
     }
 
+    mutating func postponeControl() { failedRuns.postponeControl() }
+
     mutating func noteHang() {
         failures += 1
         results = 0

@@ -40,6 +40,10 @@ struct FailedRuns: Sendable {
 
     mutating func endControl(hasPassed: Bool) { controlState = hasPassed ? .passed : .failed }
 
+    mutating func postponeControl() {
+        if controlState == .underWay { controlState = .due }
+    }
+
     // MARK: The control
 
     /// After an outage only failing accounts may be left, so a failed control is repeated after each failure.

@@ -50,6 +50,15 @@ package struct LookupWindow: Sendable {
         add(count, at: now)
     }
 
+    /// Undoes a part of an earlier ``take(_:now:)``: these look-ups were not made.
+    mutating func refund(_ count: Int, takenAt moment: Double) {
+        moments = Array(moments[oldest...] + moments[..<oldest])
+        oldest = 0
+        for index in moments.indices.filter({ moments[$0] == moment }).reversed().prefix(count) {
+            moments.remove(at: index)
+        }
+    }
+
     private mutating func add(_ count: Int, at moment: Double) {
         for _ in 0..<count {
             if moments.count < capacity {

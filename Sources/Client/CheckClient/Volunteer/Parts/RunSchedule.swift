@@ -206,6 +206,13 @@ struct RunSchedule: Sendable {
         return runs.removeValue(forKey: name)
     }
 
+    /// Takes back what a program's run has not done.
+    mutating func postpone(_ run: Run, unused: Int) {
+        window.refund(unused, takenAt: run.startedAt)
+        if run.leases == [ControlLookUp.run] { checker.postponeControl() }
+        hasChanged = true
+    }
+
     // MARK: The checker's health
 
     /// Runs that fail together count as one failure.

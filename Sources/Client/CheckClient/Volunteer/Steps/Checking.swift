@@ -98,6 +98,17 @@ extension Volunteer {
         }
     }
 
+    /// Ends a run that a server has told to wait. It is no failure, and its remaining users count toward no limit.
+    mutating func postponeRun(of id: String, by seconds: Double) {
+        guard let run = runs.end(id), !isStopping else { return }
+        let left: [UserReference] = takeBackUsers(of: run, in: id)
+        leases.change(id) { $0.retry(left, first: true) }
+        let unused: Int = id == ControlLookUp.run ? 1 : left.count
+        spending.refund(unused)
+        runs.postpone(run, unused: unused)
+        pauseForRateLimit(seconds: seconds)
+    }
+
     private mutating func endControl(failure: String) {
         guard let unanswered = runs.checker.failedRuns.controlUnderWay else { return }
         counters.crashes += 1

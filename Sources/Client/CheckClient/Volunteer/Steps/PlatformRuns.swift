@@ -24,6 +24,7 @@ extension Volunteer {
     }
 
     mutating func endPlatformRun(_ name: String, failure: PlatformFailure?) {
+        if case .program = runs.kind, case .wait(let seconds) = failure { return postponeRun(of: name, by: seconds) }
         guard let run = runs.end(name) else { return }
         var left: Unanswered = []
         for id in run.leases {
