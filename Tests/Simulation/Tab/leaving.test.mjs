@@ -7,8 +7,8 @@ import { script } from "./scripts.mjs";
 const { watchLeaving } = await script("leaving");
 
 /** Plays the steps to a page in front, and returns what it has concluded. A step is an event, "hide" or "wait". */
-function play(context, steps, { hasPageSwap }) {
-  const window = Object.assign(new EventTarget(), hasPageSwap ? { onpageswap: null } : {});
+function play(context, steps, { hasPageSwap, vendor = "" }) {
+  const window = Object.assign(new EventTarget(), { navigator: { vendor } }, hasPageSwap ? { onpageswap: null } : {});
   const timers = new Set();
   let hasFocus = true;
   const document = { hidden: false, hasFocus: () => hasFocus };
@@ -39,6 +39,17 @@ for (const [situation, steps, expected] of [
   ["closing after a return", ["pageswap", "pagehide", "pageshow", "pagehide"], ["for now", "for good"]],
 ]) {
   test(`with pageswap: ${situation}`, context => assert.deepEqual(play(context, steps, { hasPageSwap: true }), expected));
+}
+
+for (const [situation, steps, expected] of [
+  ["another site", ["pagehide", "hide"], ["for now"]],
+  ["a reload", ["beforeunload", "pageswap", "pagehide"], ["for now"]],
+  ["another site after a return", ["beforeunload", "pageswap", "pagehide", "pageshow", "pagehide"], ["for now", "for now"]],
+  ["closing", ["beforeunload", "pagehide"], ["for good"]],
+  ["closing a tab in the background", ["hide", "pagehide"], ["for good"]],
+]) {
+  const webKit = { hasPageSwap: true, vendor: "Apple Computer, Inc." };
+  test(`in WebKit: ${situation}`, context => assert.deepEqual(play(context, steps, webKit), expected));
 }
 
 for (const [situation, steps, expected] of [

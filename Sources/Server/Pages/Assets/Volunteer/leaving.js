@@ -21,17 +21,26 @@ export function watchLeaving(onLeave, onReturn) {
 /**
  * `pageswap` comes before every next page, and not before closing. Its `activation` is of no use: that may be null for a reload
  * too, and she may come back from another site.
+ *
+ * WebKit omits it before a page of another site, and `beforeunload` too. So there, closing needs a sign of its own.
  * @returns {() => boolean}
  */
 function watchNextPage() {
+  const isWebKit = window.navigator.vendor.startsWith("Apple");
   let hasNextPage = false;
+  let wasWarned = false;
   addEventListener("pageswap", () => {
     hasNextPage = true;
   });
+  if (isWebKit) {
+    addEventListener("beforeunload", () => {
+      wasWarned = true;
+    });
+  }
   addEventListener("pageshow", () => {
-    hasNextPage = false;
+    [hasNextPage, wasWarned] = [false, false];
   });
-  return () => !hasNextPage;
+  return () => !hasNextPage && (!isWebKit || wasWarned || document.hidden);
 }
 
 /**
