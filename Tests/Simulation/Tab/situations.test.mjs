@@ -180,7 +180,27 @@ test("if Bluesky fails for long, the leases expire and no further one is taken",
   await world.finishWithin(25);
 });
 
-for (const status of [500, 502]) {
+for (const [refused, isRefused, most] of [
+  ["all requests", () => true, 7],
+  ["the look-ups, while a cache answers the witness", ({ query }) => query.get("actors") !== "bsky.app", 15],
+]) {
+  test(`if the browser may not read why Bluesky refuses ${refused}, one request probes while the others wait`, async () => {
+    const world = new World();
+    world.add(verdicts, 1000, 100, () => ({ isGone: true }));
+    await world.volunteer();
+    await world.clock.run(5);
+    const sent = world.to("bluesky").length;
+    world.fault = request => (request.to === "bluesky" && isRefused(request) ? { status: 0 } : undefined);
+    await world.clock.run(40);
+    assert.ok(world.to("bluesky").length - sent <= most, `${world.to("bluesky").length - sent} requests`);
+    world.fault = () => undefined;
+    await world.finishWithin(230);
+    await world.clock.run(1);
+    assert.deepEqual(endings(world), new Set(["done"]));
+  });
+}
+
+for (const status of [0, 500, 502]) {
   test(`an account for which Bluesky answers ${status} is given back, and the others are answered`, async () => {
     const world = new World();
     world.add(verdicts, 100, 50);

@@ -7,6 +7,7 @@ import { Pace } from "./pace.js";
 /**
  * @typedef {import("./host.js").Host} Host
  * @typedef {{ method: string, query: string[][] | Record<string, string>, isValid: (body: any) => boolean }} Question
+ * @typedef {{ status: number, body?: any }} Reply The status is 0 without an answer.
  */
 
 // The pauses double up to this length, so that these failures take two minutes.
@@ -15,6 +16,9 @@ const [maximumFailures, longestPauseSeconds] = [12, 15];
 const [firstRefusalSeconds, longestRefusalSeconds] = [10, 300];
 // A content blocker may be turned on while a tab has no work. So long does an answer count, and so often does such a tab ask.
 const answerCountsSeconds = 180;
+
+/** @param {number} earlierFailures @returns {number} */
+const pauseAfter = earlierFailures => Math.min(2 ** earlierFailures, longestPauseSeconds);
 
 /** Shows whether Bluesky works. The account need not exist. @type {Question} */
 const witness = { method: "actor.getProfiles", query: { actors: "bsky.app" }, isValid: body => Array.isArray(body.profiles) };
@@ -33,6 +37,12 @@ export class BlueskyRequests {
   #pace;
   /** Until when the last request shows that Bluesky can be reached. */
   #reachableUntil = -Infinity;
+  /** Whether the last request has had no answer that the page may read. A refusal without the header for CORS looks like that. */
+  #isSilent = false;
+  /** The probes since the last look-up that was answered. An answer for the witness may come from a cache, and does not count. */
+  #probes = 0;
+  /** Says whether the probe that is under way has had no answer either. @type {Promise<boolean> | undefined} */
+  #probe;
 
   /** @param {Host} host @param {string} base @param {(notice?: string) => void} onTrouble Gets nothing when Bluesky has answered. */
   constructor(host, base, onTrouble) {
@@ -52,7 +62,7 @@ export class BlueskyRequests {
     for (let failures = 0, refusals = 0; !this.isReachable; ) {
       const { status, body } = await this.#send(witness, refusals, signal);
       if (status === 429) refusals++;
-      else if (!body) await this.#host.sleep(Math.min(2 ** failures++, longestPauseSeconds), signal);
+      else if (!body && status !== 0) await this.#host.sleep(pauseAfter(failures++), signal);
     }
   }
 
@@ -74,7 +84,7 @@ export class BlueskyRequests {
         await this.get(witness, Infinity, signal);
         if (--strikes === 0) return undefined;
       } else if (++failures < maximumFailures) {
-        await this.#host.sleep(Math.min(2 ** (failures - 1), longestPauseSeconds), signal);
+        if (status !== 0) await this.#host.sleep(pauseAfter(failures - 1), signal);
       } else {
         if (question !== witness && (await this.#send(witness, 0, signal)).body) return undefined;
         throw new BlueskyOutage();
@@ -84,16 +94,48 @@ export class BlueskyRequests {
 
   /**
    * Sends one request in its turn. The result has a body only if that can be used.
+   * While Bluesky is silent, one request probes after a pause. The others wait, and fail with it without being sent.
    * @param {Question} question
    * @param {number} earlierRefusals
    * @param {AbortSignal} signal
-   * @returns {Promise<{ status: number, body?: any }>}
+   * @returns {Promise<Reply>}
    */
   async #send(question, earlierRefusals, signal) {
+    for (;;) {
+      signal.throwIfAborted();
+      if (!this.#isSilent) {
+        await this.#pace.turn(signal);
+        if (!this.#isSilent) return this.#exchange(question, earlierRefusals, signal);
+      } else if (!this.#probe) {
+        return this.#sendProbe(question, earlierRefusals, signal);
+      } else if (await this.#probe) {
+        return { status: 0 };
+      }
+    }
+  }
+
+  /** @param {Question} question @param {number} earlierRefusals @param {AbortSignal} signal @returns {Promise<Reply>} */
+  async #sendProbe(question, earlierRefusals, signal) {
+    const sending = this.#host
+      .sleep(pauseAfter(this.#probes++), signal)
+      .then(() => this.#pace.turn(signal))
+      .then(() => this.#exchange(question, earlierRefusals, signal));
+    const hasFailed = sending.then(({ status }) => status === 0).catch(() => false);
+    this.#probe = hasFailed.finally(() => {
+      this.#probe = undefined;
+    });
+    // Another request is the next probe, because this one may fail for a reason of its own.
+    if (await this.#probe) await this.#host.sleep(0, signal);
+    return sending;
+  }
+
+  /** @param {Question} question @param {number} earlierRefusals @param {AbortSignal} signal @returns {Promise<Reply>} */
+  async #exchange(question, earlierRefusals, signal) {
     const { method, query, isValid } = question;
-    await this.#pace.turn(signal);
     const url = `${this.#base}/xrpc/app.bsky.${method}?${new URLSearchParams(query)}`;
     const { status, headers, body } = await fetchJSON(this.#host, url, { signal });
+    this.#isSilent = status === 0;
+    if (!this.#isSilent && question !== witness) this.#probes = 0;
     if (headers.get("ratelimit-remaining") === "0") this.#pace.pause(this.#requestedPause(headers));
 
     const isAnswered = Boolean(body && (status === 400 ? body.error : status === 200 && isValid(body)));
