@@ -72,6 +72,9 @@ static const struct {
     {"notes.js", (const unsigned char[]){
         #embed "../Pages/Assets/Console/notes.js" suffix(, 0)
     }},
+    {"offer.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Console/offer.js" suffix(, 0)
+    }},
     {"picture.css", (const unsigned char[]){
         #embed "../Pages/Assets/Console/picture.css" suffix(, 0)
     }},

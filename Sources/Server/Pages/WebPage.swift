@@ -41,6 +41,8 @@ package protocol PageSource: Sendable {
     var isOperator: Bool { get }
     /// Whether it has shown a token or a session. Loopback alone allows no change.
     var isSignedIn: Bool { get }
+    /// The operator that it has signed in as.
+    var operatorName: String? { get }
     var isPlayground: Bool { get }
     /// The cluster's nodes, as far as this one knows.
     var nodeCount: Int { get }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
 import { binary, bluesky, checkLayout, folder, freePorts, openBrowser, run, step, untilDone } from "./rig.mjs";
 
@@ -26,7 +26,9 @@ const tab = await browser.open(
 );
 const saved = ending => {
   const name = () => readdirSync(`${folder}/downloads`).find(file => file.endsWith(ending));
-  return until(`${ending} is saved`, () => name() && `${folder}/downloads/${name()}`);
+  const path = () => `${folder}/downloads/${name()}`;
+  // Chromium first makes an empty file of that name, and then moves the download over it.
+  return until(`${ending} is saved`, () => name() && statSync(path()).size > 0 && path());
 };
 const texts = (selector, page = tab) => page.evaluate(`[...document.querySelectorAll('${selector}')].map(found => found.textContent)`);
 async function paste(text, answer) {
@@ -179,10 +181,33 @@ assert.ok(await tab.evaluate("isReplaced && copies > 1"));
 await tab.evaluate("fetch('/v1/datasets/replaced', { method: 'DELETE' })");
 await tab.fill("#organiser", "ben");
 await tab.click("#new-organiser button");
-const link = await until("there is a link", () => tab.evaluate("document.querySelector('#organiser-link').value"));
+const shownLink = () => tab.evaluate("document.querySelector('#organiser-link').value");
+const link = await until("there is a link", shownLink);
+await tab.shows("#reach", /this computer only.*proxy or a tunnel/);
 const colleague = await browser.open(link, "", true);
-await colleague.click("form button");
+// Both presses come before the node's answer, as on a slow connection.
+await colleague.send("Fetch.enable", { patterns: [{ urlPattern: "*/signin?offer=*", requestStage: "Response" }] });
+const sent = await colleague.evaluate(`new Promise(resolve => {
+  const sent = [];
+  addEventListener("submit", event => sent.push(!event.defaultPrevented) === 2 && resolve(sent));
+  for (const milliseconds of [0, 100]) setTimeout(() => document.querySelector("form button").click(), milliseconds);
+})`);
+assert.deepEqual(sent, [true, false]);
+await colleague.send("Fetch.disable");
 await colleague.shows("main", /A pack/);
+
+step("a colleague whose session has ended is told to ask for a new link, and gets one");
+await colleague.send("Network.clearBrowserCookies");
+await colleague.go(`http://127.0.0.1:${http}/dashboard/duties`);
+await colleague.shows("#ask", /ask them for a new link/);
+await tab.point("#organiser-ben [data-action=renew]", 2);
+await tab.shows("dialog", /The earlier token stops working/);
+await tab.click("dialog button");
+await colleague.go(await until("there is a new link", async () => (await shownLink()) !== link && shownLink()));
+await colleague.point("form button", 2);
+await colleague.shows("main", /A pack/);
+await colleague.go(`http://127.0.0.1:${http}/dashboard/duties`);
+assert.deepEqual(await texts("#organiser-ben button", colleague), ["Remove"]);
 await tab.shows("#organisers", /ben/);
 await checkLayout(tab, "duties");
 

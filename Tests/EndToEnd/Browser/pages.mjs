@@ -140,7 +140,8 @@ await grace.shows("#form", /about 300 MB of data an hour/);
 release = bluesky.hold();
 await addUsers(760, 97);
 await grace.fill("#name", "grace.example.com");
-await grace.point("#button");
+// The second half of a double click must not press Stop.
+await grace.point("#button", 2);
 await grace.shows("#status", /Keep this page in front/);
 for (const part of ["#status", "#count", "#button"]) assert.ok(await grace.isInSight(part), part);
 assert.equal(await grace.evaluate("locks"), 1);

@@ -1,6 +1,7 @@
-"""The operator hears of an expiring public certificate, and of a proxy that names no clients."""
+"""The operator hears of an expiring public certificate, and of a proxy that is missing or names no clients."""
 
 import json
+import re
 import shutil
 import ssl
 import subprocess
@@ -82,6 +83,21 @@ class Warnings(unittest.TestCase):
             register(3, "bo", **{"X-Forwarded-For": "192.0.2.7"})
             register(4, "cy")
             self.assertNotIn("proxy", self.said("invite", "create"))
+
+    def test_open_before_the_proxy_exists(self):
+        options = ["--open", "--no-work", "--shards", "1", "--public-url", "https://dm.example"]
+        with Node(self.data, *options, DMCHECK_PLAYGROUND="false", BROWSER="true") as node:
+            page = f"http://{node.address}"
+            wait_until(lambda: f"proxy or tunnel leads from there to {page};" in node.log.read_text(), "it says what is needed")
+            path = re.search(rf"{page}(/signin\S+)", node.log.read_text())[1]
+            cookie = node.exchange("GET", path, None, {})[0].getheader("Set-Cookie")
+            # WebKit would drop such a cookie.
+            self.assertNotIn("; Secure", cookie)
+            self.assertEqual(node.exchange("GET", "/", None, {"Cookie": cookie.split(";")[0]})[0].status, 200)
+            self.assertEqual(node.exchange("GET", path, None, {})[0].status, 401)
+
+            path = node.call("POST", "/v1/sign-in-links")["link"].removeprefix("https://dm.example")
+            self.assertIn("; Secure", node.exchange("GET", path, None, {})[0].getheader("Set-Cookie"))
 
 
 if __name__ == "__main__":

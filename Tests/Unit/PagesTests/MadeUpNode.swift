@@ -9,6 +9,7 @@ struct MadeUpNode: PageSource {
     let cluster: Cluster
     let isOperator: Bool = true
     let isSignedIn: Bool = false
+    let operatorName: String? = nil
     let isPlayground: Bool = false
     var nodeCount: Int { cluster.members.count }
 

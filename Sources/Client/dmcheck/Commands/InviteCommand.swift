@@ -49,7 +49,8 @@ struct InviteCommand: AsyncParsableCommand {
                 notes.append("the link does not work in a browser until the certificate is renewed")
             } else if invite.localOnly == true {
                 notes.append(
-                    "the link works on this machine only; for others, start the node with --public-url, or with --http and --advertise"
+                    "the link works on this machine only; for others, set up a proxy or tunnel and name it with --public-url, "
+                        + "or start the node with --http and --advertise"
                 )
             } else {
                 notes.append(

@@ -214,7 +214,10 @@ struct StartCommand: AsyncParsableCommand {
         try await NodeProgram.run(configuration, logger: logger) { node in
             if open {
                 if isNew { Terminal.printError(Welcome.newConsole(in: configuration.dataFolder)) }
-                try await Self.openConsole(of: OwnNode(configuration))
+                try await Self.openConsole(configuration, at: node.http)
+            }
+            if open || Terminal.isWatched, let note = Welcome.proxyNote(for: configuration, at: node.http) {
+                Terminal.printError(note)
             }
             working = Task { await volunteer.work(with: node.volunteerAccess) }
             guard Terminal.isWatched else { return }
@@ -222,13 +225,14 @@ struct StartCommand: AsyncParsableCommand {
             Terminal.printError(
                 Welcome.text(
                     for: configuration, at: node.http, hasToken: hasToken, isWorking: settings.work == .allWork,
-                    environment: ProcessInfo.processInfo.environment))
+                    isConsole: open, environment: ProcessInfo.processInfo.environment))
         }
     }
 
-    private static func openConsole(of node: OwnNode) async throws {
-        try await ClusterClient.with(node.operatorsClient()) { client in
-            let link: String = try await client.send(.signInLink).link
+    private static func openConsole(_ configuration: NodeConfiguration, at http: HostPort) async throws {
+        try await ClusterClient.with(OwnNode(configuration).operatorsClient()) { client in
+            let given: String = try await client.send(.signInLink).link
+            let link: String = Welcome.localLink(given, for: configuration, at: http)
             Terminal.output(link)
             Browser.open(link)
         }

@@ -19,7 +19,7 @@ struct DutyPages {
             <div class="buttons"><button id="download-backup" type="button">Download a backup</button></div>
             <p id="backup-state" role="status" class="note"></p></section>
             """
-        let organisers: HTML = try await visit.ifAvailable { Self.table(try await visit.items(of: .operators)) }
+        let organisers: HTML = try await visit.ifAvailable { table(try await visit.items(of: .operators)) }
         return DashboardPage(
             title: "Duties",
             sections: [
@@ -48,16 +48,23 @@ struct DutyPages {
         return DashboardPage(title: "Do not contact", sections: [about, list, download])
     }
 
-    private static func table(_ operators: [Operator]) -> HTML {
+    private func table(_ operators: [Operator]) -> HTML {
         .table(["organiser", "added", "last active", "actions"], operators, id: { "organiser-\($0.name)" }) {
             let remove: HTML = .button(
                 "Remove", call: "DELETE /v1/operators/\($0.name)",
                 asking: "\($0.name) can no longer sign in. Commands that use this key stop working too.", about: $0.name
             )
+            let renew: HTML = .button(
+                "New link", call: "DELETE /v1/operators/\($0.name)", action: "renew",
+                asking: "\($0.name) gets a new link and a new token. The earlier token stops working, "
+                    + "also in commands, and its browsers are signed out.", about: $0.name)
+            // Her own session would end before the new link is made.
+            let buttons: [HTML] = $0.name == visit.source.operatorName ? [remove] : [renew, remove]
+            let actions: HTML = "<div class=\"buttons\">\(buttons)</div>"
             // The node's own commands and its volunteer use the first key.
             return [
                 "\($0.name)", .time($0.createdAt), $0.lastUsedAt.map(HTML.time) ?? "never",
-                operators.count > 1 && $0.node == nil ? remove : "",
+                operators.count > 1 && $0.node == nil ? actions : "",
             ]
         }
     }
@@ -66,7 +73,7 @@ struct DutyPages {
         <form id="new-organiser" data-own><label for="organiser">Add an organiser, who can see and do all that you can. Their name, in \
         small letters and digits:</label><div class="controls">
         <input id="organiser" type="text" required pattern="[a-z0-9][a-z0-9\\-]{0,31}"><button>Add</button></div>
-        <div id="keys" hidden><label for="organiser-link">A link to send them. Its button signs them in once, within ten minutes</label>
+        <div id="keys" hidden><label for="organiser-link">A link to send to <b id="invited" translate="no"></b>. Its button signs them in once, within ten minutes</label>
         <div class="controls"><input id="organiser-link" type="text" readonly></div>
         <label for="organiser-token">Their token, for signing in later. It is not shown again.</label>
         <div class="controls"><input id="organiser-token" type="text" readonly></div><p id="reach" class="note"></p></div></form>

@@ -7,11 +7,12 @@ extension Dashboard {
         // The field has no name, so that a browser without scripts sends the token nowhere.
         let form: HTML = """
             <section class="card narrow">\(fault.map { "<p data-state=\"failed\">\($0)</p>" as HTML } ?? "")
-            <form id="sign-in"><label for="token">An operator's token</label><div class="controls">
+            <p id="ask">If an organiser has added you, ask them for a new link. They make it under “Duties”.</p>
+            <form id="sign-in"><label for="token">Or paste your token</label><div class="controls">
             <input id="token" type="password" required autocomplete="current-password" placeholder="op-…" \
             aria-describedby="token-hint"><button>Sign in</button></div></form>
-            <p id="token-hint" class="note">The first one is in the file <code>operator.token</code> of the node's data \
-            folder. The command <code>dmcheck open</code> gives a link instead.</p>
+            <p id="token-hint" class="note">If you run dmcheck yourself, <code>dmcheck open</code> gives you a link. Your \
+            token is in the file <code>operator.token</code> of the node's data folder.</p>
             <noscript><p>This form needs JavaScript.</p></noscript></section>
             """
         return DashboardPage(title: "Sign in", sections: [form], isLive: false).answer(status)
@@ -20,7 +21,7 @@ extension Dashboard {
     /// The page behind a link that was sent to a colleague. Only its button spends the link.
     package static func signIn(as name: String, byOffer offer: String) -> Answer {
         let form: HTML = """
-            <section class="card narrow"><form method="post" action="/signin?offer=\(offer)">
+            <script src="/assets/offer.js"></script><section class="card narrow"><form method="post" action="/signin?offer=\(offer)">
             <p>This link signs you in as the organiser <b translate="no">\(name)</b>. It works once.</p>
             <div class="buttons"><button>Sign in</button></div></form></section>
             """

@@ -22,7 +22,7 @@ extension Endpoints {
                 if call.caller != .nobody { try await call.run(AuthenticationCall(as: .operator)) }
                 return try await render(
                     page, for: call.made(by: environment.ownCaller ?? call.caller), operations,
-                    isSignedIn: call.caller != .nobody)
+                    visitor: call.caller)
             }
         }
         let files: WebPage = Assets.page(at: "/assets/{name}", "A file of the console")
@@ -57,10 +57,10 @@ extension Endpoints {
         return site.secured(try await answer())
     }
 
-    private func render(_ page: WebPage, for call: Call, _ operations: RouteTable, isSignedIn: Bool = false)
+    private func render(_ page: WebPage, for call: Call, _ operations: RouteTable, visitor: Caller = .nobody)
         async throws -> Answer
     {
-        let source: LocalAPI = LocalAPI(endpoints: self, operations: operations, call: call, isSignedIn: isSignedIn)
+        let source: LocalAPI = LocalAPI(endpoints: self, operations: operations, call: call, visitor: visitor)
         do {
             return try await page.render(
                 Visit(parameters: call.parameters, query: call.query, now: environment.now(), source: source))
@@ -86,8 +86,11 @@ private struct LocalAPI: PageSource {
     let endpoints: Endpoints
     let operations: RouteTable
     let call: Call
-    let isSignedIn: Bool
+    /// Who has asked for the page. `call` may have the node's own rights instead.
+    let visitor: Caller
 
+    var isSignedIn: Bool { visitor != .nobody }
+    var operatorName: String? { if case .operator(let name, _) = visitor { name } else { nil } }
     var isOperator: Bool { call.caller != .nobody }
     var isPlayground: Bool { endpoints.environment.isPlayground }
     var nodeCount: Int { endpoints.environment.registry()?.members.count ?? 1 }

@@ -26,7 +26,10 @@ package final class PublicAddress: Sendable {
     }
 
     /// Scheme, host and port of the node's pages.
-    var origin: String { proxy?.origin ?? "\(own.withLock { $0.certificate == nil } ? "http" : "https")://\(page)" }
+    var origin: String { proxy?.origin ?? ownOrigin }
+
+    /// The same without the proxy.
+    var ownOrigin: String { "\(own.withLock { $0.certificate == nil } ? "http" : "https")://\(page)" }
 
     var isLocal: Bool { InternetAddress.isLoopback(host: (proxy?.host ?? page.host)[...]) }
 

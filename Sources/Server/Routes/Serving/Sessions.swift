@@ -90,10 +90,12 @@ struct Sessions {
     }
 
     /// Adds the cookie of a new session to an answer. Without a token, it removes the cookie.
-    func settingCookie(for authorization: String?, in answer: Answer) -> Answer {
+    ///
+    /// - Parameter isLocal: whether the browser goes round the proxy. WebKit drops a `Secure` cookie without TLS, also on loopback.
+    func settingCookie(for authorization: String?, in answer: Answer, isLocal: Bool = false) -> Answer {
         let value: String = authorization.map { seal($0, as: .session).text } ?? ""
         let seconds: Int = authorization == nil ? 0 : Ticket.Purpose.session.seconds
-        let secure: String = address.origin.hasPrefix("https:") ? "; Secure" : ""
+        let secure: String = (isLocal ? address.ownOrigin : address.origin).hasPrefix("https:") ? "; Secure" : ""
         return answer.with(
             "Set-Cookie", "\(cookieName)=\(value); Path=/; Max-Age=\(seconds); HttpOnly; SameSite=Lax\(secure)")
     }

@@ -84,8 +84,11 @@ struct SessionTests {
             // The client follows the redirection, without the cookie.
             #expect(try await node.api.call(.POST, path, headers: page).status == 200)
             for method in [HTTPMethod.POST, .GET] {
-                #expect(try await node.api.call(method, path, headers: page).text.contains("used already"))
+                let text = try await node.api.call(method, path, headers: page).text
+                #expect(text.contains("used already") && text.contains("ask them for a new link"))
             }
+            let session = try await cookie(for: node.api.operatorToken, node)
+            #expect(try await node.api.call(.GET, path, headers: page + [session]).status == 200)
         }
     }
 

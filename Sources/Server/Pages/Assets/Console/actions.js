@@ -2,8 +2,9 @@
 
 import { ask, attempt, call, find, input, on, part, reveal, tell } from "./api.js";
 import { element, number } from "./common.js";
+import { renewOrganiser } from "./duties.js";
 import { guardedControls, isInSight, leaveAfter, refresh } from "./live.js";
-import { isolated } from "./words.js";
+import { isolated, reachNote } from "./words.js";
 
 /** @type {Record<string, (send: (body?: object) => Promise<any>, subject: string, path: string) => Promise<void>>} */
 const actions = {
@@ -38,6 +39,7 @@ const actions = {
     await send({});
     tell(`The results of ${name} are being taken back.`, "done");
   },
+  renew: (send, _, path) => renewOrganiser(send, path.slice(path.lastIndexOf("/") + 1)),
   async recheck(send) {
     tell(`${number((await send({})).requeued)} answers wait for a new check.`, "done");
   },
@@ -110,8 +112,8 @@ export function enableInvites(form) {
     const { services } = await call("GET", "/v1/trust").catch(() => ({ services: [] }));
     const notes = [
       ...(invite.warnings ?? []).map((/** @type {string} */ warning) => `Warning: ${warning}.`),
-      invite.localOnly && "It works on this computer only. For others, dmcheck must be started with --public-url.",
-      invite.browsersWarn && "Browsers warn about the node's certificate. A proxy with --public-url ends that.",
+      reachNote(invite.link, invite.localOnly),
+      invite.browsersWarn && "Browsers warn about the node's certificate. To end that, set up a proxy with a public certificate, and name it with --public-url.",
       settings.enrollment === "open"
         ? "Anybody who finds the page can join without it, also after it has ended. You can change that under Volunteers."
         : "Nobody can join without an invite.",

@@ -4,6 +4,7 @@ import { enableButtons, enableInvites, enableRules, enableSignIn, guardAgainstSp
 import { enableAnswers } from "./answers.js";
 import { enableChanges, enableSchedule } from "./changes.js";
 import { enableChecking } from "./checking.js";
+import { ignoreSecondClicks } from "./common.js";
 import { enableBackup, enableNewOrganiser, enableRemoval } from "./duties.js";
 import { keepUpToDate } from "./live.js";
 import { enableNetwork } from "./network.js";
@@ -43,5 +44,7 @@ enableParts();
 document.addEventListener("refreshed", enableParts);
 for (const link of document.querySelectorAll("nav a")) if (link.getAttribute("href") === location.pathname) link.ariaCurrent = "page";
 enableButtons();
+// People press the excepted ones several times on purpose.
+ignoreSecondClicks("button:not(#earlier, #later, #zoom-in, #zoom-out, th button), input[data-id]");
 guardAgainstSpaceBar();
 if (document.querySelector("[data-live]")) keepUpToDate();

@@ -1,10 +1,10 @@
-// Removing a person, downloading a backup, and adding an organiser.
+// Removing a person, downloading a backup, and letting organisers in.
 
 import { ask, call, input, on, part, reveal, tell } from "./api.js";
 import { makeBackup } from "./backup.js";
 import { element, number } from "./common.js";
 import { refresh } from "./live.js";
-import { profileLink } from "./words.js";
+import { profileLink, reachNote } from "./words.js";
 
 /** The name in what was typed, or `id:ID`. The node judges whether it is valid. @param {string} typed @returns {string} */
 function nameIn(typed) {
@@ -61,18 +61,34 @@ export function enableBackup(button) {
   });
 }
 
+/** Adds the organiser that the form names, and shows their link and token. @returns {Promise<void>} */
+async function addOrganiser() {
+  const { name, token } = await call("POST", "/v1/operators", { body: { name: input("organiser").value } });
+  part("invited").textContent = name;
+  input("organiser-token").value = token;
+  input("organiser-link").value = "";
+  part("keys").hidden = false;
+  reveal("keys");
+  const { linkToSend: link } = await call("POST", "/v1/sign-in-links", { token });
+  input("organiser-link").value = link;
+  input("organiser-link").select();
+  part("reach").textContent = reachNote(link, /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(link).hostname));
+}
+
+/**
+ * A link holds a token, and the cluster keeps only hashes of those. So the organiser is added anew, under the name that their contacts have.
+ * @param {() => Promise<unknown>} revoke
+ * @param {string} name
+ * @returns {Promise<void>}
+ */
+export async function renewOrganiser(revoke, name) {
+  // If a call fails, "Add" does the rest.
+  input("organiser").value = name;
+  await revoke();
+  await addOrganiser();
+}
+
 /** @param {HTMLElement} form @returns {void} */
 export function enableNewOrganiser(form) {
-  on(form, "submit", async () => {
-    const { token } = await call("POST", "/v1/operators", { body: { name: input("organiser").value } });
-    input("organiser-token").value = token;
-    input("organiser-link").value = "";
-    part("keys").hidden = false;
-    reveal("keys");
-    const { linkToSend: link } = await call("POST", "/v1/sign-in-links", { token });
-    input("organiser-link").value = link;
-    const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(link).hostname);
-    part("reach").textContent = isLocal ? "Both work on this computer only. For others, dmcheck must be started with --public-url." : "";
-    await refresh();
-  });
+  on(form, "submit", () => addOrganiser().then(refresh));
 }

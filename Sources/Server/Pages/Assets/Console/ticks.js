@@ -38,14 +38,11 @@ export class Ticks {
   constructor(contacts, place) {
     this.#contacts = contacts;
     place.addEventListener("click", event => {
-      const { detail } = event;
       const target = event.target instanceof Element ? event.target.closest("[data-id]") : null;
       if (!(target instanceof HTMLElement)) return;
       const { id = "", account = "", does, box, dataset = "" } = target.dataset;
-      // The second half of a double click must not count. It would press "Undo", or replace a colleague's contact by a new one.
-      if (detail > 1) return target instanceof HTMLInputElement ? event.preventDefault() : undefined;
       if (target instanceof HTMLInputElement) this.#setBox(id, account, /** @type {Box} */ (box), target.checked);
-      // For the same reason the button gives up the focus. The next key must not press its successor.
+      // The button gives up the focus, because the next key must not press its successor.
       if (does === "write" || does === "undo") target.closest("td")?.focus({ preventScroll: true });
       if (does === "write") this.#write(id, account);
       if (does === "undo") this.#setBox(id, account, "contacted", false);

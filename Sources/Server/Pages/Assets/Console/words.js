@@ -49,3 +49,15 @@ export const counted = (count, one, many = `${one}s`) => `${count.toLocaleString
 
 /** Somebody's text as a part of a sentence. If it runs from right to left, the words and numbers around it stay in their places. @param {string} text @returns {string} */
 export const isolated = text => (/[\u0590-\u08ff]/.test(text) ? `\u2068${text}\u2069` : text);
+
+/** What others need for a link to this node to work; empty if nothing. @param {string} link @param {boolean} isLocal @returns {string} */
+export function reachNote(link, isLocal) {
+  if (isLocal) {
+    return (
+      "The link works on this computer only. For others, first set up a proxy or a tunnel that leads from a public address to " +
+      `${location.origin}: dmcheck does not make one. Then start dmcheck with --public-url and that address.`
+    );
+  }
+  const { origin } = new URL(link);
+  return origin === location.origin ? "" : `The link works only if ${origin} leads to dmcheck. Open that address before you send it.`;
+}

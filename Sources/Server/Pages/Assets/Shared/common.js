@@ -54,3 +54,17 @@ export function element(tag, properties, ...children) {
   made.append(...children);
   return made;
 }
+
+/**
+ * Lets a double click on these controls count once. Its second half would repeat a change, or press what has taken the control's place.
+ * @param {string} selector
+ * @returns {void}
+ */
+export function ignoreSecondClicks(selector) {
+  const ignore = (/** @type {MouseEvent} */ event) => {
+    if (event.detail < 2 || !(event.target instanceof Element && event.target.closest(selector))) return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  addEventListener("click", ignore, { capture: true });
+}

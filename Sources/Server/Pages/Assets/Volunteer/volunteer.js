@@ -1,6 +1,6 @@
 // The page for volunteers. It shows what its `Tab` does, and passes on what she does.
 
-import { byID, element, number } from "./common.js";
+import { byID, element, ignoreSecondClicks, number } from "./common.js";
 import { showFigures } from "./figures.js";
 import { browserHost } from "./host.js";
 import { watchLeaving } from "./leaving.js";
@@ -84,6 +84,7 @@ byID("form").addEventListener("submit", event => {
   event.preventDefault();
   lastPress = lastPress.then(() => (tab.phase === "running" ? tab.stop() : tab.start(nameField.value)));
 });
+ignoreSecondClicks("#button");
 byID("stop-now").addEventListener("click", () => tab.stop());
 addEventListener("hashchange", () => tab.noteInvite(inviteInLink()));
 watchLeaving(
