@@ -155,10 +155,14 @@ package struct TextTable: Sendable {
     }
 
     private func line(_ cells: [String]) -> String {
-        let padded = cells.enumerated().map { column, cell in
-            cell + String(repeating: " ", count: max(0, (column < widths.count ? widths[column] : 0) - cell.count))
+        var line: String = ""
+        line.reserveCapacity(widths.reduce(0) { $0 + $1 + 2 })
+        var gap: Int = 0
+        for (column, cell) in cells.enumerated() {
+            line += String(repeating: " ", count: gap)
+            line += cell
+            gap = 2 + max(0, (column < widths.count ? widths[column] : 0) - cell.count)
         }
-        var line = padded.joined(separator: "  ")
         while line.last == " " { line.removeLast() }
         return line
     }

@@ -8,6 +8,12 @@ extension StringProtocol {
     ///   - keepingLines: Whether to leave line feeds and tabs unescaped.
     ///   - keepingJoiners: The same for the two joiners, which emoji and Persian need.
     package func shown(keepingLines: Bool = false, keepingJoiners: Bool = false) -> String {
+        var plain: String = String(self)
+        let isPlain: Bool = plain.withUTF8 { bytes in
+            bytes.allSatisfy { 0x20 <= $0 && $0 < 0x7F || keepingLines && $0 == 0x0A }
+        }
+        if isPlain { return plain }
+
         var text = ""
         text.reserveCapacity(utf8.count)
         for scalar in unicodeScalars {

@@ -106,7 +106,7 @@ extension ClusterClient {
     ) throws(AttemptError) -> Reply<Answer> {
         guard (200..<300).contains(response.status.code) else { throw AttemptError(response, bytes) }
         do {
-            let answer = try JSONCoding.decode(Answer.self, from: bytes.isEmpty ? Array("{}".utf8) : bytes)
+            let answer = try JSONCoding.answer(Answer.self, from: bytes.isEmpty ? Array("{}".utf8) : bytes)
             return Reply(
                 answer: answer,
                 nodeTime: response.headers.first(name: "date").flatMap(HTTPDate.moment)?.addingTimeInterval(0.5),

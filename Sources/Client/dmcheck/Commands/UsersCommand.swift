@@ -139,30 +139,15 @@ struct UsersCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            let table = TextTable("NAME", "ACCOUNT", "STATE", "PRIORITY", "ATTEMPT", "REASON")
-            var output = ListingOutput<UserRow>(json: cluster.json, table: table) { user in
-                [
-                    user.screenName, user.accountID ?? "-", user.state, user.priority ?? "-",
-                    user.attempt.map(String.init) ?? "-", user.reason ?? "-",
-                ]
-            }
-            var room: Int = rows.limit ?? .max
+            var output: ListingOutput<UserRow> = .users(json: cluster.json)
             let leftOut: Int = try await cluster.connected { client in
-                func write(_ call: Call<Page<UserRow>>) async throws {
-                    guard room > 0 else { return }
-                    for try await user in client.items(of: call.verbatimItems()) {
-                        try output.add(user)
-                        room -= 1
-                        if room == 0 { break }
-                    }
-                }
-
-                try await write(listing(prefix: prefix))
+                var room: Int = rows.limit ?? .max
+                room -= try await output.add(listing(prefix: prefix), over: client, limit: room)
                 guard prefix == nil, room > 0 else { return 0 }
                 // Programs that read the JSON expect names.
                 let nameless: Call<Page<UserRow>> = listing(prefix: NamelessUsers.prefix)
                 if cluster.json { return try await NamelessUsers.count(in: nameless, client) }
-                try await write(nameless)
+                _ = try await output.add(nameless, over: client, limit: room)
                 return 0
             }
             output.end()
