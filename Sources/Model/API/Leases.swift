@@ -112,6 +112,8 @@ public struct Grant: Model {
     public var servicesWithWork: [String]?
     /// Why nothing was given: `paused`, `capability`, `cap`, `network` or `noWork`.
     public var reason: String?
+    /// Whether the client was vouched for when its wait began. Set if the request had `waitSeconds`, and nothing was given.
+    public var vouched: Bool?
 
     package enum Reason: String, Sendable {
         case paused, capability, cap, network, noWork
@@ -122,6 +124,7 @@ public struct Grant: Model {
         + "retryAfterSeconds: when to ask again, if nothing was granted; "
         + "servicesWithWork: the other services that have work, if nothing was granted and there are any; "
         + "reason: why nothing was granted: paused, capability, cap, network or noWork; "
+        + "vouched: whether the client may get private leases, if it asked to wait and nothing was granted; "
         + "coolDownUntil: when the client can get the waiting users that it gave back"
     package init() {}
 }

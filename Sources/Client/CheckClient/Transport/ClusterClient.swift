@@ -34,6 +34,7 @@ public final class ClusterClient: Sendable {
     package let preferred = Atomic<Int>(0)
     let silent: SilentNodes
     package let turns: ConnectionTurns = ConnectionTurns()
+    package let vouching: VouchingNews = VouchingNews()
     /// Why a node's certificate was refused, if one was: the cluster may have a new authority.
     let latestDistrust: Mutex<String?> = Mutex(nil)
     /// Whether a proxy has said that its node is away.

@@ -13,6 +13,8 @@ package final class PrivateWorker: Sendable {
     /// After so long a pause, a request may also wait for the end of the volunteer's long poll. A node asks a vouched
     /// client for a shorter one.
     private static let unhurriedPause: Duration = .seconds(5)
+    /// How often it looks at the ``VouchingNews`` while those hold it back. That costs no request.
+    private static let newsPause: Duration = .seconds(1)
     /// After a lasting refusal, such as a quarantine, it asks again after this time.
     private static let refusalPause: Duration = .seconds(60)
     /// The interval at which a lease on a group is renewed: a third of its duration.
@@ -68,8 +70,13 @@ package final class PrivateWorker: Sendable {
                 continue
             }
 
+            let isHeldBack: Bool = client.vouching.isDenied()
+            while client.vouching.isDenied() {
+                guard (try? await Task.sleep(for: Self.newsPause)) != nil else { return }
+            }
+
             do throws(ClientError) {
-                let grant: PrivateGrant = try await askForWork(canWait: pause >= Self.unhurriedPause)
+                let grant: PrivateGrant = try await askForWork(canWait: !isHeldBack && pause >= Self.unhurriedPause)
                 guard let lease = grant.lease else {
                     pause = isEager ? Self.firstPause : min(doubled, .seconds(grant.retryAfterSeconds ?? 1))
                     continue

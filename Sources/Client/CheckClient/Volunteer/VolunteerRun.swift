@@ -143,6 +143,7 @@ package struct VolunteerRun: Sendable {
                 let turn: ConnectionTurns.Turn? = isIdle ? await client.turns.forPoll() : nil
                 defer { turn?.finish() }
                 let reply = try await client.exchange(.lease(request, key: key))
+                client.vouching.note(reply.answer)
                 return .answer(id, .granted(reply.answer), nodeTime: reply.nodeTime)
             case .renew(let lease):
                 let reply = try await client.exchange(.renew(lease))

@@ -88,6 +88,7 @@ extension Endpoints {
             $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
             if let end = grant.coolDownEnd { $0.field("coolDownUntil", time: end) }
             if grant.leases.isEmpty { $0.field("reason", reason(forEmpty: grant, of: order.service).rawValue) }
+            if order.waitSeconds > 0, let isVouched = grant.isVouched { $0.field("vouched", isVouched) }
             if !servicesWithWork.isEmpty {
                 $0.key(named: "servicesWithWork")
                 $0.raw(servicesWithWork.map(\.text).jsonBytes)

@@ -1,5 +1,6 @@
 import CheckClient
 import Foundation
+import Synchronization
 import TestConditions
 import Testing
 
@@ -121,6 +122,53 @@ struct VolunteerRunTests {
             #expect(outcome == .failed("cannot reach \(nobody): connection refused; \(remedy)"))
             #expect(!node.requests.contains { $0.target.contains("leases") })
         }
+    }
+
+    @Test("it asks for no private lease while its polls say that it is not vouched for, and does as soon as it is")
+    func vouchedWhileWaiting() async throws {
+        let (stops, stop) = AsyncStream.makeStream(of: Void.self)
+        let polls: Mutex<Int> = Mutex(0)
+        let script = StubScript { _, request in
+            if request.method == "PUT" { return .json(201, Self.client) }
+            if request.method == "GET" { return .json(200, #"{"items":[],"nextCursor":null}"#) }
+            guard request.target == "/v1/leases" else {
+                stop.yield()
+                return .json(200, #"{"retryAfterSeconds":1}"#)
+            }
+            let isVouched: Bool = polls.withLock { count in
+                count += 1
+                return count > 1
+            }
+            let counts: String = #""requested":1,"granted":0,"cap":10,"outstanding":0,"retryAfterSeconds":1"#
+            return .json(200, #"{\#(counts),"leases":[],"reason":"noWork","vouched":\#(isVouched)}"#)
+        }
+        try await StubNode.with(script) { node in
+            let client = try ClusterClient(nodes: [node.address], patienceSeconds: 0)
+            // A denial that only the volunteer's answers can end.
+            client.vouching.note(.with { $0.vouched = false }, at: .now + .seconds(3600))
+            let nobody: NodeAddress = try StubNode.nobody()
+            var run = VolunteerRun(
+                client: client, profile: Self.profile(), invite: nil, checker: DemoChecker(),
+                configuration: VolunteerConfiguration(speed: 100, keyPrefix: "k", seed: 1), tell: { _, _ in })
+            run.privateWorker = PrivateWorker(
+                client: client, checker: BlueskyChecker(api: try PlatformConnection(base: nobody.description)),
+                links: { try PlatformConnection(base: nobody.description) }, onFailure: { _, _ in })
+            let outcome: VolunteerOutcome = await run.run(stops: stops)
+            let posts: [String] = node.requests.filter { $0.method == "POST" }.map(\.target)
+            #expect(outcome == .stopped)
+            #expect(Array(posts.prefix(2)) == ["/v1/leases", "/v1/leases"])
+            #expect(posts.contains("/v1/private-leases?allGroups=true"))
+        }
+    }
+
+    @Test("a volunteer that has stopped waiting asks for private leases again")
+    func oldNews() {
+        let (news, start) = (VouchingNews(), ContinuousClock.now)
+        news.note(Grant(), at: start)
+        #expect(!news.isDenied(at: start), "an answer without the field says nothing")
+        news.note(.with { $0.vouched = false }, at: start)
+        #expect(news.isDenied(at: start + .seconds(11)))
+        #expect(!news.isDenied(at: start + .seconds(15)))
     }
 
     @Test("after a permanent refusal it exits with the reason")

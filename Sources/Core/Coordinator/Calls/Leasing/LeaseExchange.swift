@@ -453,7 +453,7 @@ struct LeaseExchange: Operation {
         var answer = LeaseAnswer(
             requested: order.count, cap: homeAnswer?.cap ?? 0, outstanding: homeAnswer?.outstanding ?? 0, leases: [],
             retryAfterSeconds: reachedLimit?.retrySeconds ?? node.leasing.retrySeconds(of: client, in: crowd))
-        answer.limit = reachedLimit?.limit
+        (answer.limit, answer.isVouched) = (reachedLimit?.limit, homeAnswer?.isVouched)
         if answer.outstanding == 0 { answer.coolDownEnd = search.coolDownEnd }
         answer.servicesWithWork = order.otherServicesWithWork(in: node)
         leave(with: .success(answer), in: &node)

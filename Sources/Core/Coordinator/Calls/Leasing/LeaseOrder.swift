@@ -101,6 +101,8 @@ package struct LeaseAnswer: Hashable, Sendable {
     package var coolDownEnd: Timestamp?
     /// If nothing was granted: the other active services for which a shard has announced work.
     package var servicesWithWork: [ServiceName] = []
+    /// If nothing was granted: whether the client is vouched for, if its home shard was asked.
+    package var isVouched: Bool?
 
     package init(requested: Int, cap: Int, outstanding: Int, leases: [LeaseRecord], retryAfterSeconds: Int?) {
         self.requested = requested
