@@ -173,6 +173,8 @@ package enum Limits {
     /// How long after midnight discovery resumes the work that exceeded the daily budget. It allows for clock skew
     /// between shards.
     package static let resumingSeconds: Int = 60
+    /// How long `service discover` keeps, at most, the tasks that it has not reached again. They can be leased meanwhile.
+    package static let walkSeconds: Int = 30
     /// If a shard has this many waiting tasks, discovery can wait for a second without leaving clients idle.
     package static let amplePendingTasks = 64
     /// The pace of a crawl is that of a shard's last leases, as far as they are recent. X limits requests by quarters of an hour.

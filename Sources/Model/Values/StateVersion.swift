@@ -77,4 +77,6 @@ package enum StateVersion {
     package static let separateJobs: UInt32 = 16
     /// Added the queries about all live leases of a shard.
     package static let liveLeases: UInt32 = 16
+    /// From this version on, waiting tasks stay while `service discover` goes over the stored lists.
+    package static let keptTasks: UInt32 = 16
 }

@@ -16,6 +16,7 @@ struct CrawlSteering: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
 
     /// Begins a job for each service that has a new run in the new configuration. Two orders need only one.
     func takeOrders(since earlier: [Service]) throws {
+        try CrawlWalk(stores: stores).takeChange(since: earlier)
         for service in context.configuration.services {
             let before = earlier.first { $0.name == service.name }?.runs ?? CrawlRuns()
             guard service.runs.present > before.present else { continue }
@@ -31,8 +32,8 @@ struct CrawlSteering: UsesUsers, UsesTasks, UsesQueues, UsesGraph {
 
     /// Takes the next owner into the new run. Returns the next cursor, or `nil` at the end.
     ///
-    /// Only the entrances are still reached, so the review withdraws the tasks of all others. After `service discover`, the
-    /// lists of the entrances bring back those that are within the limits.
+    /// Only the entrances are still reached, so the review withdraws the tasks of all others, unless a ``CrawlWalk`` keeps
+    /// them. After `service discover`, the lists of the entrances reach those again that are within the limits.
     func reviewNextOwner(_ job: GraphJob, _ rows: inout Int) throws -> Int64? {
         guard let owner = try graph.lists.firstOwner(from: OwnerID(rawValue: job.cursor)) else { return nil }
         guard owner.depth != ListOwner.outsideCrawl, let service = graph.service(of: owner.id) else {

@@ -52,6 +52,8 @@ final class DiscoveryLedger {
     var flow = Flow() { didSet { if flow != oldValue { isFlowChanged = true } } }
     /// Whether a ``ListReview`` is sending names.
     var isPaused: Bool = false
+    /// When the ``CrawlWalk`` ends at the latest; `nil` if none is under way.
+    private(set) var walkDeadline: Timestamp?
     private var isFlowChanged = false
     /// A cache of ``freshSince(in:)``.
     private var freshTimes: [ServiceName: Timestamp] = [:]
@@ -62,6 +64,13 @@ final class DiscoveryLedger {
         self.context = context
         self.sql = sql
         flow = try context.load("discovery") ?? Flow()
+        let deadline: Timestamp? = try context.load("walk")
+        walkDeadline = deadline == .never ? nil : deadline
+    }
+
+    func setWalkDeadline(_ deadline: Timestamp?) throws {
+        walkDeadline = deadline
+        try context.store("walk", deadline ?? Timestamp.never)
     }
 
     func flush() throws {

@@ -144,6 +144,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
             try refusals.oldest()?.adding(seconds: Limits.refusalSeconds),
             buckets.exclusions.nextEnd.map(Timestamp.init(milliseconds:)), givingUp, pulse,
             OldLogDiscovery(stores: stores).nextWakeUp, discovery.nextResumption, datasetPasses.nextPeriod,
+            graph.ledger.walkDeadline,
         ].compactMap { $0 }.min()
     }
 
@@ -152,6 +153,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
         try buckets.giveUpApart()
         try acceptance.endOverdue()
         try discovery.resumeIfDue()
+        try CrawlWalk(stores: stores).endIfDue()
         try refusals.purge(before: context.now.adding(seconds: -Limits.refusalSeconds), limit: Limits.purgeRows)
         try buckets.exclusions.purge(at: context.now, limit: Limits.purgeRows)
     }

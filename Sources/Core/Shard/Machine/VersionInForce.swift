@@ -34,6 +34,7 @@ struct VersionInForce {
         static var safeDefaults: Feature { Feature(since: StateVersion.safeDefaults) }
         static var openRequests: Feature { Feature(since: StateVersion.openRequests) }
         static var separateJobs: Feature { Feature(since: StateVersion.separateJobs) }
+        static var keptTasks: Feature { Feature(since: StateVersion.keptTasks) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [

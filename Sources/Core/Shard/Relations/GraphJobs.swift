@@ -25,6 +25,7 @@ struct GraphJob {
     }
 
     /// Stands for a service that has no number in this shard. It can still have asked for the tasks of others.
+    /// The review at the end of a ``CrawlWalk`` has it too.
     static let serviceWithoutTasks: Int64 = -1
 
     var kind: Kind

@@ -30,6 +30,7 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
         case .forgetSeed(let name, let service):
             guard context.version.includes(.taskReasons) else { return .refused(.notConfigured) }
             try steering.forgetSeed(name, in: service)
+        case .endWalk: try CrawlWalk(stores: stores).end()
         }
         return .done
     }

@@ -5,7 +5,7 @@ import Values
 enum TaskReason {
     /// An operator has asked for it. That holds until the user has a result from this check or a later one.
     case order
-    /// A crawl reaches the user in its present run, and lacks a result.
+    /// A crawl reaches the user in its present run, or may in its ``CrawlWalk``, and lacks a result.
     case crawl
     /// A dataset has the user, and lacks an answer that meets its terms.
     case dataset
@@ -58,7 +58,7 @@ struct TaskReasons: UsesUsers, UsesTasks, UsesObservations, UsesGraph {
     /// The first reason that applies to the user's latest task; `nil` if nothing asks for it.
     func reason(for check: LatestCheck) throws -> TaskReason? {
         if check.origin.contains(.order) { return .order }
-        if isReached(check), try lacksResult(check) { return .crawl }
+        if isReached(check) || CrawlWalk(stores: stores).mayReach(check), try lacksResult(check) { return .crawl }
         return try isNeededByDataset(check) ? .dataset : nil
     }
 

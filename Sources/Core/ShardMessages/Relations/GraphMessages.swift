@@ -15,8 +15,12 @@ package enum GraphCommand: Hashable, Sendable, Coded {
     case discover(ServiceName)
     /// The user with this key is no seed of the service any more. For the key's shard.
     case forgetSeed(ScreenName, ServiceName)
+    /// `service discover` has gone over the stored lists, so the tasks that it has not reached are withdrawn. For every shard.
+    case endWalk
 
-    private enum Tag: UInt8, CaseTag { case block = 1, remove = 2, adopt = 3, discover = 4, forgetSeed = 5 }
+    private enum Tag: UInt8, CaseTag {
+        case block = 1, remove = 2, adopt = 3, discover = 4, forgetSeed = 5, endWalk = 6
+    }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
@@ -25,6 +29,7 @@ package enum GraphCommand: Hashable, Sendable, Coded {
         case .adopt(let state): writer.put(Tag.adopt, state)
         case .discover(let service): writer.put(Tag.discover, service)
         case .forgetSeed(let key, let service): writer.put(Tag.forgetSeed, key, service)
+        case .endWalk: writer.put(Tag.endWalk)
         }
     }
 
@@ -35,6 +40,7 @@ package enum GraphCommand: Hashable, Sendable, Coded {
         case .adopt: self = try .adopt(reader.take())
         case .discover: self = try .discover(reader.take())
         case .forgetSeed: self = try .forgetSeed(reader.take(), reader.take())
+        case .endWalk: self = .endWalk
         }
     }
 }

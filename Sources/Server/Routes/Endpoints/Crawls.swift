@@ -11,12 +11,26 @@ extension Endpoints {
         let registry = try await call.run(RegistryReadCall())
         let hasRuns = registry.service(operation.name)?.schema == .users
         if hasRuns || operation.olderThanSeconds != nil {
-            _ = try await call.run(
+            let order = try await call.run(
                 SteerCrawlCall(.discover, of: operation.name, olderThanSeconds: operation.olderThanSeconds))
+            if order.isEverywhere, operation.olderThanSeconds == nil, registry.stateVersion >= StateVersion.keptTasks {
+                try await endWalk(of: operation.name, call)
+            }
         } else {
             try await call.run(BroadcastCall(.graph(.discover(operation.name))))
         }
         return Done()
+    }
+
+    /// Has the tasks withdrawn that the new run has not reached. If it is too large, or a shard is away, the shards do that
+    /// later by themselves.
+    private func endWalk(of service: ServiceName, _ call: Call) async throws {
+        let deadline: ContinuousClock.Instant = .now + Self.patience.total
+        // The walk also goes through the services that this one feeds.
+        guard try await waitForCounts(of: service, until: deadline, call, toLack: \.underWay),
+            (try? await call.run(BroadcastCall(.graph(.endWalk)))) != nil
+        else { return }
+        try await waitForCounts(of: service, until: deadline, call, toLack: \.underWay)
     }
 
     /// Answers when the tasks are withdrawn. In a very large crawl that goes on after the answer.
@@ -31,17 +45,26 @@ extension Endpoints {
         let stopped = try await call.run(SteerCrawlCall(.stop, of: service))
         for key in seeds { try await call.run(CommandCall(.graph(.forgetSeed(key, service)), to: .user(key))) }
 
-        let deadline = ContinuousClock.now + Self.stopPatience.total
-        // The stop is in force, so it is no failure if a shard cannot be read.
-        while stopped.isEverywhere, ContinuousClock.now < deadline,
-            let counts = try? await call.run(QueryCall.counts(of: service)), counts.discovery?.ownUnderWay ?? 0 > 0
-        {
-            try await Task.sleep(for: Self.stopPatience.pause)
+        if stopped.isEverywhere {
+            try await waitForCounts(of: service, until: .now + Self.patience.total, call, toLack: \.ownUnderWay)
         }
         return API.Service(stopped.service)
     }
 
-    private static let stopPatience: (total: Duration, pause: Duration) = (.seconds(5), .milliseconds(50))
+    private static let patience: (total: Duration, pause: Duration) = (.seconds(5), .milliseconds(50))
+
+    /// Returns whether the work has ended in time. The order is in force, so it is no failure if a shard cannot be read.
+    @discardableResult
+    private func waitForCounts(
+        of service: ServiceName, until deadline: ContinuousClock.Instant, _ call: Call,
+        toLack work: @Sendable (ShardMessages.DiscoveryCounts) -> Int
+    ) async throws -> Bool {
+        while ContinuousClock.now < deadline, let counts = try? await call.run(QueryCall.counts(of: service)) {
+            guard let discovery = counts.discovery, work(discovery) > 0 else { return true }
+            try await Task.sleep(for: Self.patience.pause)
+        }
+        return false
+    }
 
     /// The keys under which the account is a seed. It may have been added under another name, or by its id.
     private func keys(ofSeed name: ScreenName, in service: ServiceName, _ call: Call) async throws -> [ScreenName] {

@@ -111,7 +111,7 @@ enum CommandCase: CallCase {
         case .deleteUser: [.deleteUser(Sample.longName)]
         case .graph:
             [.block(Sample.longName, true), .remove(Sample.longName), .adopt(Sample.nameState), .discover(.followings)]
-                .map(Command.graph) + [.graph(.forgetSeed(Sample.longName, .followings))]
+                .map(Command.graph) + [.graph(.forgetSeed(Sample.longName, .followings)), .graph(.endWalk)]
         case .discovery: DiscoverySample.commands.map { .discovery($0) }
         case .dataset: DatasetSample.commands.map { .dataset($0) }
         case .grant:

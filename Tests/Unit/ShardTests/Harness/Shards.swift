@@ -94,6 +94,16 @@ final class Shards {
             services.continueCrawls(fedBy: name, in: run, freshSince: freshSince)
         }
         try configure(name, reaching: shards) { $0.runs.begin(run, by: order) }
+        isWalking = order == .discover && freshSince == nil && stateVersion >= StateVersion.keptTasks
+    }
+
+    /// Whether the node that took `service discover` has yet to end its walk.
+    private(set) var isWalking: Bool = false
+
+    func endWalk() throws {
+        guard isWalking else { return }
+        isWalking = false
+        for id in ids { try apply(.graph(.endWalk), to: id) }
     }
 
     /// Configures one service on all shards, or on some. The others learn of it with the next change.

@@ -90,7 +90,8 @@ final class Crawl {
 
     /// Runs jobs and delivers events, some of them late or twice, until nothing is left.
     func settle() throws {
-        while shards.hasPendingWork {
+        while shards.hasPendingWork || shards.isWalking {
+            if !shards.hasPendingWork { try shards.endWalk() }
             try shards.stepJobs()
             try shards.deliverCarelessly()
         }

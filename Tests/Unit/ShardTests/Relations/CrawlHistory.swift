@@ -141,6 +141,9 @@ final class CrawlHistory {
         try shards.stepJobs()
         try shards.configure(service)
         try finish()
+        guard shards.isWalking else { return }
+        try shards.endWalk()
+        try finish()
     }
 
     /// Changes the platform's lists, and orders the crawl that reads the stored ones again.

@@ -40,6 +40,8 @@ final class SteeredCrawl {
     private let confirmation: Confirmation
     private let hasIDs: Bool
     private let hasLiars: Bool
+    /// Otherwise a walk is ended before its lists are followed, as by its deadline.
+    private let finishesWalks: Bool
 
     /// The seeds that were added since the last stop; `nil` while the crawl is not stopped.
     private var laterSeeds: Set<String>?
@@ -70,6 +72,7 @@ final class SteeredCrawl {
         ]
         truth = CrawlTruth(targets: shapes[Int.random(in: shapes.indices, using: &random)], using: &random)
         confirmation = [.none, .none, .none, .spotChecks, .redundancy][Int.random(in: 0..<5, using: &random)]
+        finishesWalks = seed.isMultiple(of: 2)
         hasIDs = Bool.random(using: &random)
         hasLiars = confirmation == .none && Bool.random(using: &random)
 
@@ -316,6 +319,8 @@ final class SteeredCrawl {
         try shards.steer(service, order, freshSince: freshSince, reaching: shards.ids.filter { _ in draw(2) == 0 })
         for _ in 0..<draw(3) { try work() }
         try shards.configure(.followings)
+        if shards.isWalking, finishesWalks { try crawl.settle() }
+        try shards.endWalk()
         while shards.summaries.values.contains(where: \.jobs) { try work() }
         highestLimits = limits
     }
