@@ -228,7 +228,7 @@ class UploadForm {
       this.#ids.replaceChildren(found, new Option("Go by the names", "none"), ...choices());
     }
     const sentences = [...(this.#source?.remarks ?? []), ...(isChosen && reading ? findings(reading) : [])];
-    if (this.#contacted.length === 0) {
+    if (!this.#contacted.value) {
       // Only she knows what a heading such as "Sent" means, so the form cannot be sent until she has chosen.
       const first = contactedColumn ? [new Option("Please choose", ""), new Option("None", "none")] : [new Option("None", "")];
       this.#contacted.replaceChildren(...first, ...columns.filter(Boolean).map(heading => new Option(heading, heading)));
