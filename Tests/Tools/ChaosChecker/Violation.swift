@@ -45,6 +45,34 @@ package struct Violation: Codable, Sendable, Hashable {
         /// A node exited unexpectedly, failed to restart, or answered with 500 or a malformed body; or nothing was
         /// tested.
         case run = "run"
+
+        /// Its code and what it promises, for reports.
+        package var title: String { "\(rawValue), \(promise)" }
+
+        private var promise: String {
+            switch self {
+            case .i1: "leases are exclusive"
+            case .i2: "acknowledged writes are durable"
+            case .i3: "only the holder can report"
+            case .i4: "statistics add up"
+            case .i5: "deleted accounts stay deleted"
+            case .i6: "every task finishes"
+            case .i7: "history is kept"
+            case .i8: "replicas agree"
+            case .i10: "leases expire"
+            case .i17: "the status keeps its word"
+            case .i18: "a healthy majority serves"
+            case .i19: "a short absence costs only what was missed"
+            case .elections: "a calm cluster keeps its leaders"
+            case .times: "leases and verdicts have the true time"
+            case .relations: "the graph is what was reported"
+            case .revert: "a reverted client's results do not count"
+            case .datasets: "an export has every row once"
+            case .outreach: "members, answers and notes are right"
+            case .lone: "a node without a majority acknowledges nothing"
+            case .run: "no node fails by itself"
+            }
+        }
     }
 
     package var invariant: Invariant

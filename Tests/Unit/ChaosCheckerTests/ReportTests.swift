@@ -65,12 +65,12 @@ struct ReportTests {
     @Test("each invariant reports how much it checked, or that it was not exercised")
     func extents() {
         let lines = Figures(.clean, []).lines
-        #expect(lines.contains("I1: holds (2 of 2 leases)"))
-        #expect(lines.contains("I8: holds (2 replicas of 1 shards)"))
-        #expect(lines.contains("minority: not exercised (0 writes)"))
+        #expect(lines.contains("I1, leases are exclusive: holds (2 of 2 leases)"))
+        #expect(lines.contains("I8, replicas agree: holds (2 replicas of 1 shards)"))
+        #expect(lines.contains("minority, a node without a majority acknowledges nothing: not exercised (0 writes)"))
         #expect(lines.last == "verdict: everything holds")
         let violated = Figures(.clean, [Violation(.i8, "shard 1")]).lines
-        #expect(violated.contains("I8: VIOLATED, 1 times (2 replicas of 1 shards)"))
+        #expect(violated.contains("I8, replicas agree: VIOLATED, 1 times (2 replicas of 1 shards)"))
         #expect(violated.last == "verdict: 1 VIOLATIONS")
     }
 

@@ -23,7 +23,8 @@ extension Injector {
             await operate.view()?.zones?.contains { $0.name == zone && $0.survivesLoss } == true
         }
         guard isPromised else {
-            await cluster.incident("I22: the status never said that the cluster survives the loss of zone \(zone)")
+            await cluster.incident(
+                "I22, a zone may fail: the status never said that the cluster survives the loss of zone \(zone)")
             return "nothing was promised"
         }
 
@@ -51,7 +52,9 @@ extension Injector {
             let invite = ["uses": 1, "expiresInSeconds": 60]
             return await operate.send(.POST, "/v1/invites", to: survivors[0].endpoint, body: invite).status == 201
         }
-        if !hasWritten { await cluster.incident("I22: the registry took no write after the loss of a zone") }
+        if !hasWritten {
+            await cluster.incident("I22, a zone may fail: the registry took no write after the loss of a zone")
+        }
 
         let readiness = await back(survivors.map(\.name))
         try await Task.sleep(for: .seconds(seconds))

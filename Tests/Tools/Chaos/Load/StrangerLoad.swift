@@ -26,6 +26,7 @@ final class StrangerLoad: Sendable {
         var verdict: String?
     }
 
+    private static let invariant: String = "I28, strangers can neither read nor spoil a list"
     private static let service: String = "tested"
     private static let secret: String = String(repeating: "t", count: 43)
     private static let addedAtOnce: Int = 10
@@ -80,7 +81,8 @@ final class StrangerLoad: Sendable {
         let wrong: Int = rows.count { $0.verdict != Self.verdict(for: $0.screenName) }
         let (added, lies): (Int, Int) = progress.withLock { ($0.added, $0.lies) }
         let line: String =
-            "I28: \(rows.count) of \(added) accounts have a verdict, and \(wrong) are wrong, after \(lies) lies"
+            "\(Self.invariant): \(rows.count) of \(added) accounts have a verdict, and \(wrong) are wrong, "
+            + "after \(lies) lies"
         if wrong > 0 || rows.count < added { board.noteWrongAnswer(line) }
         return line
     }
@@ -119,7 +121,8 @@ final class StrangerLoad: Sendable {
             if role != .uninvited {
                 await checkOneLease(as: role, at: node)
             } else if await register(role, at: node).outcome == .done {
-                return board.noteWrongAnswer("I28: \(node.name) has registered a client without an invite")
+                return board.noteWrongAnswer(
+                    "\(Self.invariant): \(node.name) has registered a client without an invite")
             }
             try? await Task.sleep(for: role == .uninvited ? .seconds(2) : Self.pause)
         }

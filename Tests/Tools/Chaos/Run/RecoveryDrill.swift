@@ -112,7 +112,7 @@ struct RecoveryDrill {
         let fault = FaultRecord(
             number: 1, kind: name, text: "", start: 0, end: Date().timeIntervalSince1970, ending: "")
         let history = History(seed: seed, settings: settings, calls: calls, faults: [fault], final: final)
-        var found: [String] = Checker.violations(of: history).map { "\($0.invariant.rawValue): \($0.text)" }
+        var found: [String] = Checker.violations(of: history).map { "\($0.invariant.title): \($0.text)" }
         let exported: Set<String> = try await reader.exported()
         let missing: [String] = users.subtracting(exported).sorted()
         if !missing.isEmpty { found.append("\(missing.count) earlier users are gone, such as \(missing[0])") }

@@ -95,9 +95,9 @@ struct CheckedHistory: Sendable {
     var lines: [String] {
         let figures = Figures(history, violations).lines
         guard !isComplete else { return figures }
-        let unchecked = Violation.Invariant.allCases.filter(\.needsFinalState).map(\.rawValue)
+        let unchecked = Violation.Invariant.allCases.filter(\.needsFinalState).map(\.title)
         return figures.filter { line in !unchecked.contains { line.hasPrefix("\($0): ") } }
-            + ["not checked, as no final state was read: \(unchecked.joined(separator: ", "))"]
+            + ["not checked, as no final state was read: \(unchecked.joined(separator: "; "))"]
     }
 }
 

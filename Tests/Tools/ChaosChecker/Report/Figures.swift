@@ -23,7 +23,7 @@ package struct Figures: Sendable {
             let extent = coverage[invariant]
             let holds = extent.compared == 0 ? "not exercised" : "holds"
             let finding = found.isEmpty ? holds : "VIOLATED, \(found.count) times"
-            lines.append("\(invariant.rawValue): \(finding) (\(extent.text))")
+            lines.append("\(invariant.title): \(finding) (\(extent.text))")
             lines += found.prefix(Self.shownViolations).map { "    \($0.text)" }
         }
         lines.append(violations.isEmpty ? "verdict: everything holds" : "verdict: \(violations.count) VIOLATIONS")
