@@ -135,10 +135,7 @@ package struct ClusterScripts {
     package func start(_ nodes: [NodeProcess]) throws {
         for node in nodes {
             guard Files.exists(node.folder) else { throw LocalFailure("no node \(node.name) in \(path)") }
-            if Files.lines("\(node.data)/node.json").isEmpty {
-                let remedy = "Add a node under a new name and remove \(node.name)"
-                throw LocalFailure("the data folder of \(node.name) is empty: its disk is lost. \(remedy)")
-            }
+            if let loss = lostDisk(of: node) { throw LocalFailure(loss) }
         }
         let running: [String] = nodes.filter(\.isRunning).map(\.name)
         let stopped: [NodeProcess] = nodes.filter { !running.contains($0.name) }
@@ -173,6 +170,7 @@ package struct ClusterScripts {
             say(cells.map { $0.padding(toLength: $1, withPad: " ", startingAt: 0) }.joined() + node.base)
             successes.append(isReady)
         }
+        for remedy in cluster.members.compactMap(remedy(for:)) { say(remedy) }
         for command in ["node list", "counts"] where successes.contains(true) {
             say("")
             successes.append((try? cluster.operate(command, output: .standardOutput)) != nil)
@@ -183,10 +181,28 @@ package struct ClusterScripts {
     /// Stops these nodes, or all if none is named.
     package func down(_ nodes: [NodeProcess], wipe: Bool) throws {
         guard Files.exists("\(path)/base-port") else { throw LocalFailure("no cluster in \(path)") }
-        let restart = "Scripts/start-node \(cluster.members.map(\.name).joined(separator: " ")) --dir \(path)"
+        let restart: String = startCommand(for: cluster.members)
         Self.stop(nodes.isEmpty || wipe ? cluster.nodes : nodes)
         if wipe { try Files.remove(path) }
         say(wipe ? "stopped, and removed \(path)" : "stopped; \(path) is kept (\(restart) starts it again)")
+    }
+
+    /// What brings a node back, if it is down or paused.
+    private func remedy(for node: NodeProcess) -> String? {
+        if node.isPaused { return "Scripts/kill-node \(node.name) --resume --dir \(path) lets \(node.name) go on" }
+        if node.isRunning { return nil }
+        return lostDisk(of: node) ?? "\(startCommand(for: [node])) starts \(node.name) again"
+    }
+
+    private func startCommand(for nodes: [NodeProcess]) -> String {
+        "Scripts/start-node \(nodes.map(\.name).joined(separator: " ")) --dir \(path)"
+    }
+
+    /// What to do, if the node has lost its data.
+    private func lostDisk(of node: NodeProcess) -> String? {
+        guard Files.lines("\(node.data)/node.json").isEmpty else { return nil }
+        let remedy = "Add a node under a new name and remove \(node.name)"
+        return "the data folder of \(node.name) is empty: its disk is lost. \(remedy)"
     }
 
     private func usedPort(of nodes: [NodeProcess]) -> Int? {
