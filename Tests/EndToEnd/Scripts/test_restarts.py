@@ -1,5 +1,6 @@
 """A node is started again with other options."""
 
+import re
 import tempfile
 import unittest
 from pathlib import Path
@@ -30,3 +31,13 @@ class Restart(unittest.TestCase):
                 succeed("counts", "--data", self.data, "--token-file", self.folder / "first")
             warnings.append("dmcheck operator create and dmcheck operator revoke" in node.log.read_text())
         self.assertEqual(warnings, [False, False, True])
+
+    def test_other_numbers_of_shards_and_replicas_get_a_warning(self):
+        founded = ["--shards", "2", "--replicas", "5"]
+        for options, variables, expected in (
+            (founded, {}, []), ([], {}, []),
+            (["--shards", "16", "--replicas", "5"], {}, [("--shards 16", "2")]),
+            (["--shards", "2"], {"DMCHECK_REPLICAS": "3"}, [("--replicas 3", "5")]),
+        ):
+            with self.subTest(options), Node(self.data, *options, **variables) as node:
+                self.assertEqual(re.findall(r"(--\w+ \d+) is ignored: this cluster was founded with (\d+)", node.log.read_text()), expected)

@@ -21,8 +21,8 @@ package struct StartSettings: Hashable, Sendable {
     var publicURL: String?
     package var zone: String
     package var weight: Int
-    package var shards: Int
-    package var replicas: Int
+    package var shards: Int?
+    package var replicas: Int?
     package var memory: Int
     package var blueskyURL: String?
     package var blueskyLinkURL: String?
@@ -78,8 +78,8 @@ package struct StartSettings: Hashable, Sendable {
         publicURL = try await reader.text("publicURL").flatMap { $0.isEmpty ? nil : $0 }
         zone = try await reader.text("zone") ?? ""
         weight = try await reader.number("weight", in: CommonLimits.weights) ?? 1
-        shards = try await reader.number("shards", in: CommonLimits.shardCounts) ?? 16
-        replicas = try await reader.number("replicas", in: CommonLimits.replicaCounts) ?? 3
+        shards = try await reader.number("shards", in: CommonLimits.shardCounts)
+        replicas = try await reader.number("replicas", in: CommonLimits.replicaCounts)
         memory = try await reader.number("memory", in: CommonLimits.memoryBudgets) ?? CommonLimits.usualMemoryBudget
         blueskyURL = try await reader.text("blueskyURL")
         blueskyLinkURL = try await reader.text("blueskyLinkURL")

@@ -41,6 +41,8 @@ enum IdentityKey: String {
 enum Founding {
     /// The name of the operator whose token the founding node keeps.
     static let operatorName = "admin"
+    private static let defaultShards: Int = 16
+    private static let defaultReplicas: Int = 3
 
     static func open(
         _ configuration: NodeConfiguration, in folder: DataFolder, logger: Logger
@@ -82,8 +84,9 @@ enum Founding {
     }
 
     private static func found(_ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog) throws {
-        guard CommonLimits.shardCounts.contains(configuration.shards) else {
-            throw StartError("--shards \(configuration.shards) is out of range", remedy: "choose 1 to 1024")
+        let shards: Int = configuration.shards ?? defaultShards
+        guard CommonLimits.shardCounts.contains(shards) else {
+            throw StartError("--shards \(shards) is out of range", remedy: "choose 1 to 1024")
         }
         var random = BufferedRandom(replacement: configuration.seededRandom)
         let keys = ClusterKeys.make(using: &random)
@@ -93,7 +96,7 @@ enum Founding {
             try PrivateFile.write(OperatorToken(for: operatorName).line, to: folder.operatorToken)
         }
         let voters = Configuration(voters: [Layout.firstReplica]).encoded()
-        let groups = (0...configuration.shards).map { number in
+        let groups = (0...shards).map { number in
             StoredGroup(
                 group: GroupID(rawValue: UInt16(number)), replica: Layout.firstReplica.rawValue,
                 hardState: LogWrite.HardState(term: 0, vote: 0, commit: 0), baseIndex: 0, baseTerm: 0,
@@ -101,8 +104,9 @@ enum Founding {
         }
         try log.found(
             values: facts(
-                node: node, cluster: cluster.description, shards: configuration.shards,
-                replicas: configuration.replicas, placement: keys.placement, tombstone: keys.tombstone),
+                node: node, cluster: cluster.description, shards: shards,
+                replicas: configuration.replicas ?? defaultReplicas, placement: keys.placement,
+                tombstone: keys.tombstone),
             groups: groups)
     }
 

@@ -21,10 +21,10 @@ package struct NodeConfiguration: Sendable {
     package var zone: String
     /// The node's share of the shards, relative to other nodes.
     package var weight: Int
-    /// The number of shards, 1 to 1024. Used only when founding a cluster.
-    package var shards: Int
-    /// Replicas of a shard.
-    package var replicas: Int
+    /// The number of shards, 1 to 1024, if one was chosen. Used only when founding a cluster.
+    package var shards: Int?
+    /// Replicas of a shard, if their number was chosen. Used only when founding a cluster.
+    package var replicas: Int?
     /// Whether a cluster that it founds is open to anybody, and believes everybody (`--playground`).
     package var foundsPlayground: Bool = false
     /// The memory that the node aims to stay within, in MiB.
@@ -85,7 +85,7 @@ package struct NodeConfiguration: Sendable {
     package init(
         dataFolder: String = "./dmcheck-data", name: String, http: HostPort = HostPort(host: "127.0.0.1", port: 7480),
         peer: HostPort = HostPort(host: "127.0.0.1", port: 7481), advertise: String = "127.0.0.1", zone: String = "",
-        weight: Int = 1, shards: Int = 16, replicas: Int = 3, insecureHTTP: Bool = false, join: [HostPort] = [],
+        weight: Int = 1, shards: Int? = nil, replicas: Int? = nil, insecureHTTP: Bool = false, join: [HostPort] = [],
         joinToken: String? = nil
     ) {
         self.dataFolder = dataFolder
@@ -140,6 +140,17 @@ extension NodeConfiguration {
         return
             "the token in --operator-token-file is ignored, because it counts only for a new or restored cluster; the "
             + "present tokens stay valid. To change one, use dmcheck operator create and dmcheck operator revoke"
+    }
+
+    /// A warning for each of ``shards`` and ``replicas`` that was chosen, and is not the cluster's.
+    func ignoredLayoutWarnings(for stored: StoredNodeState) -> [String] {
+        let options: [(name: String, chosen: Int?, actual: Int)] = [
+            ("--shards", shards, stored.identity.shards), ("--replicas", replicas, stored.replicas),
+        ]
+        return options.compactMap { name, chosen, actual in
+            guard let chosen, chosen != actual else { return nil }
+            return "\(name) \(chosen) is ignored: this cluster was founded with \(actual), which cannot be changed"
+        }
     }
 
     /// The hosts that the node's certificate names, besides loopback. A command with `--data` connects to that of `http`.

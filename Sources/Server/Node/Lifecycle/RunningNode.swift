@@ -78,6 +78,7 @@ package final class RunningNode: Sendable {
         let found = try await StopSignal.exitingAtOnce(if: handlesSignals && wanted.clusterSecret != nil) {
             try await Founding.open(configuration, in: folder, logger: logger)
         }
+        for warning in configuration.ignoredLayoutWarnings(for: found) { logger.warning("\(warning)") }
         if let stored = found.registry { try configuration.refuseToPublish(Registry(stored, in: folder)) }
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
             cluster: found.identity.cluster, node: found.identity.node, hosts: configuration.certifiedHosts,
