@@ -23,8 +23,18 @@ def totals(tests, failures=0, skipped=0):
     return f'  <testsuite name="TestResults" errors="0" tests="{tests}" failures="{failures}" skipped="{skipped}" time="0.5">'
 
 
+def passing_design():
+    """What Swift Testing prints if all tests in DesignTests pass."""
+    sources = "".join(file.read_text() for file in (ROOT / "Tests/EndToEnd/DesignTests").glob("*.swift"))
+    titles = re.findall(r'@Test\(\s*(".*?")', sources)
+    return "".join(f"◇ Test {title} started.\n✔ Test {title} passed after 1 second.\n" for title in titles)
+
+
 class ScriptTest(MachineTest):
-    PASSED = f"{report(totals(7))}; echo '✔ Test good() passed after 1 second.'; echo '✔ Test run with 7 tests passed after 1 second.'"
+    DESIGN = '[[ $* != *--filter*DesignTests* ]] || cat "$HOME/design"'
+    PASSED = (
+        f"{report(totals(7))}; {DESIGN}; echo '✔ Test good() passed after 1 second.'; echo '✔ Test run with 7 tests passed after 1 second.'"
+    )
 
     def setUp(self):
         super().setUp()
@@ -33,6 +43,7 @@ class ScriptTest(MachineTest):
         self.add_apt()
         self.add("program")
         self.add("tests", self.PASSED)
+        (self.clone / "design").write_text(passing_design())
         self.add("python3", "[[ $2 != pip ]]")
         self.add_swift()
         (self.clone / "Scripts/run").write_text('#!/usr/bin/env bash\n"$DMCHECK_BIN" main job "$DMCHECK_BIN"\n')
@@ -43,7 +54,10 @@ class ScriptTest(MachineTest):
 class ShortRun(ScriptTest):
     def test_it_shows_a_line_for_each_step(self):
         steps, _, summary = self.shell("Scripts/test", CI="true").partition("\n== summary")
-        names = ["build", "no warnings", "protocols and simulations", "unit tests", "check against the truth", "main job", "chaos"]
+        names = [
+            "build", "no warnings", "protocols and simulations", "cases of the design", "unit tests", "check against the truth", "main job",
+            "chaos",
+        ]
         self.assertCountEqual([re.sub(r" +passed +\d+ s, processor +\d+ s", "", line) for line in steps.splitlines()], names)
         self.assertIn("Scripts/test --all", summary)
 
@@ -75,22 +89,63 @@ class ShortRun(ScriptTest):
     def test_it_builds_the_program_as_the_other_scripts_do(self):
         (self.bin / "swift").rename(self.bin / "swiftpm")
         self.add("swift", '[[ $* != *--@(product|build-tests)* ]] || echo "$DMCHECK_OPTIMISED_MODULES $*" >>builds; swiftpm "$@"')
-        self.shell("(source Scripts/lib/common.sh; build) && Scripts/test && Scripts/test --all")
-        program, short, whole = re.sub(r"--(product|build-tests).*", "", (self.clone / "builds").read_text()).splitlines()
-        self.assertEqual(short, program)
+        self.shell("(source Scripts/lib/common.sh; build) && Scripts/test --design && Scripts/test && Scripts/test --all")
+        program, design, short, whole = re.sub(r"--(product|build-tests).*", "", (self.clone / "builds").read_text()).splitlines()
+        self.assertEqual([design, short], [program] * 2)
         self.assertNotEqual(whole, program)
+
+
+class DesignCases(ScriptTest):
+    def outcomes(self, output):
+        listed = output.partition("\n== cases of the design\n")[2]
+        return dict(re.findall(r"^(7\.[\d.]+) +\w.*\.  +(\w[\w ]*)$", listed, re.M))
+
+    def test_each_run_ends_with_a_line_for_each_case_and_runs_them_once(self):
+        sections = {"7.1": 8, "7.2": 5, "7.3": 8, "7.4": 3, "7.5": 5}
+        cases = [f"{section}.{number + 1}" for section, count in sections.items() for number in range(count)] + ["7.6"]
+        for option in ("", "--design", "--all"):
+            with self.subTest(option):
+                output = self.shell(f": >calls; Scripts/test {option}")
+                self.assertEqual(list(self.outcomes(output).items()), [(case, "passed") for case in cases])
+                self.assertIn("30 of 30 cases passed", output.splitlines()[-4:])
+                runs = re.findall(r"^tests .*", self.calls(), re.M)
+                self.assertEqual(sum(self.selects_design(run) for run in runs), 1)
+                self.assertEqual(len(runs) == 1, option == "--design")
+
+    def selects_design(self, run):
+        test = "DesignTests.LeasingTests/T_7_2_1_oneBucket()"
+        filters, skips = ([bool(re.search(text, test)) for text in re.findall(rf"--{name} (\S+)", run)] for name in ("filter", "skip"))
+        return all(filters) and not any(skips)
+
+    def test_a_case_that_has_no_test_or_has_not_passed_fails_the_run(self):
+        lines = [line for line in passing_design().splitlines() if not re.search(r"7\.1\.1|7\.2\.1|7\.4\.3", line)] + [
+            '➜ Test "one (7.2.1)" skipped.',
+            '◇ Test "two (7.4.3)" started.', '✔ Test "two (7.4.3)" with 10 test cases passed after 1 second.',
+            '◇ Test "three (7.3.3, N1, 7.3.4)" started.', '✘ Test "three (7.3.3, N1, 7.3.4)" failed after 1 second with 1 issue.',
+            '↳ it printed ✔ Test "four (7.1.1)" passed after 1 second.', '✔ Test "five (7.1.10)" passed after 1 second.',
+        ]
+        (self.clone / "design").write_text("\n".join(lines) + "\n")
+        output = self.shell("Scripts/test --design", status=1)
+        others = {case: outcome for case, outcome in self.outcomes(output).items() if outcome != "passed"}
+        self.assertEqual(others, {"7.1.1": "NO TEST", "7.2.1": "SKIPPED", "7.3.3": "FAILED", "7.3.4": "FAILED"})
+        self.assertTrue(output.endswith("26 of 30 cases passed\n\ntest: failed: cases of the design\n"), output)
+
+    def test_after_a_crash_it_tells_the_running_case_from_those_that_never_began(self):
+        self.add("tests", """echo '◇ Test "one (7.1.2)" started.'; exit 132""")
+        outcomes = self.outcomes(self.shell("Scripts/test --design", status=1))
+        self.assertEqual((outcomes["7.1.2"], outcomes["7.1.3"]), ("DID NOT END", "NOT RUN"))
 
 
 class Counts(ScriptTest):
     def test_the_reports_of_all_groups_and_of_python_are_added_up(self):
         self.add("tests", f"{self.PASSED}; {report(totals(100, failures=4, skipped=10))}; exit 1")
         self.add("python3", "printf '%s\\n' 'Ran 9 tests in 0.1s' '' 'FAILED (failures=1, errors=2, skipped=3)'; exit 1")
-        self.assertIn("\ntests: 229, skipped: 23, failures: 11\ntime: ", self.shell("Scripts/test", status=1))
+        self.assertIn("\ntests: 339, skipped: 33, failures: 15\ntime: ", self.shell("Scripts/test", status=1))
 
     def test_a_group_that_has_crashed_is_named_as_not_counted(self):
         self.add("tests", f"{self.PASSED}; [[ $* == *--no-parallel* ]] || {{ {report()}; exit 1; }}")
         output = self.shell("Scripts/test", status=1)
-        self.assertIn("\ntests: 7, skipped: 0, failures: 0\ngroups of tests that ended early, and are not counted: 1\n", output)
+        self.assertIn("\ntests: 14, skipped: 0, failures: 0\ngroups of tests that ended early, and are not counted: 1\n", output)
 
     def test_a_failed_build_still_has_a_summary(self):
         (self.bin / "program").unlink()
@@ -104,12 +159,12 @@ class Seeds(ScriptTest):
         return re.findall(r"seed (\d+)", self.calls())
 
     def test_they_are_fixed_in_the_short_run_and_can_be_chosen(self):
-        self.assertEqual(self.seeds("Scripts/test"), ["1"] * 3)
-        self.assertEqual(self.seeds("DMCHECK_FIRST_SEED=9 Scripts/test --all"), ["9"] * 4)
+        self.assertEqual(self.seeds("Scripts/test"), ["1"] * 4)
+        self.assertEqual(self.seeds("DMCHECK_FIRST_SEED=9 Scripts/test --all"), ["9"] * 5)
 
     def test_those_of_the_whole_run_follow_from_the_simulated_code_alone(self):
         before = self.seeds("Scripts/test --all")
-        self.assertEqual(before, before[:1] * 4)
+        self.assertEqual(before, before[:1] * 5)
         (self.clone / "Sources").unlink()
         shutil.copytree(ROOT / "Sources", self.clone / "Sources")
         for files, is_kept in (
@@ -153,7 +208,7 @@ class Times(ScriptTest):
             '◇ Suite "Outer" started.', "◇ Suite Inner started.", "✔ Suite Inner passed after 70.5 seconds.",
             '✔ Suite "Outer" passed after 100.5 seconds.', *(f'✔ Suite "Small {number}" passed after {number}.0 seconds.' for number in range(9)),
         ]
-        self.add("tests", f"[[ $* != *--filter* ]] || printf '%s\\n' {shlex.join(lines)}; {self.PASSED}")
+        self.add("tests", f"[[ $* != *--filter*ChaosTests* ]] || printf '%s\\n' {shlex.join(lines)}; {self.PASSED}")
         listed = self.shell("Scripts/test --all").partition("the slowest suites:\n")[2]
         found = re.findall(r"^ +(\d+) s  (.*): (.*)", listed, re.M)
         self.assertEqual(found[:2], [("70", "tests with real nodes", "Inner"), ("30", "tests with real nodes", "Outer")])
@@ -189,7 +244,7 @@ class Rules(ScriptTest):
 class Summary(ScriptTest):
     def test_the_tests_run_and_the_summary_names_what_was_left_out(self):
         summary = self.shell("Scripts/test --all").partition("== summary")[2]
-        self.assertIn("\ntests: 21, skipped: 0, failures: 0\n", summary)
+        self.assertIn("\ntests: 28, skipped: 0, failures: 0\n", summary)
         self.assertIn("left out: types of JavaScript (tsc)", summary)
         self.assertIn("left out: the pages in a browser", summary)
         self.assertNotIn("everything passed", summary)
@@ -206,7 +261,7 @@ class Summary(ScriptTest):
     def test_ci_runs_the_tests_and_the_main_job_with_the_optimised_program(self):
         self.shell(".ci/run", status=1)
         runs = re.findall(r"^tests .*", self.calls(), re.M)
-        self.assertEqual(["-c release" in run and "-Onone" not in run for run in runs], [True] * 3)
+        self.assertEqual(["-c release" in run and "-Onone" not in run for run in runs], [True] * 4)
         self.assertRegex(self.calls(), r"main job .*/optimised-programs/dmcheck")
 
     def test_a_warning_fails_ci_unless_it_is_about_the_build_system_itself(self):

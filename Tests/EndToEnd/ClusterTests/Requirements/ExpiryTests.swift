@@ -3,44 +3,8 @@ import TestConditions
 import TestSupport
 import Testing
 
-@Suite("7.6 Slow and silent clients", .needsRealNodes)
+@Suite("Tasks and clients that keep failing", .needsRealNodes)
 struct ExpiryTests {
-    @Test("a bucket that takes too long is flagged, then dead, and the accounts stay in balance")
-    func T_7_6_tooLong() async throws {
-        try await TestNode.run(shards: 1) { node in
-            try await node.add(names(10))
-            let volunteer = try await node.registered(1)
-            let lease = try await volunteer.take()
-            var seen: [String] = []
-            for _ in 0..<5 {
-                let now = try await volunteer.call(.GET, "/v1/leases/\(lease.id)").json
-                seen.append("\(now["state"].string ?? "gone") \(now["slow"].bool ?? false)")
-                _ = try await volunteer.record()
-                node.clock.advance(by: .seconds(310))
-            }
-            #expect(seen == ["open false", "open false", "open true", "open true", "dead true"])
-            try await node.settled { try await volunteer.record()["statistics"]["bucketsReleased"].int == 1 }
-            #expect(try await volunteer.call(.GET, "/v1/leases").json["items"].array.isEmpty)
-        }
-    }
-
-    @Test("dead clients' lists come back within seconds of their time (T_7_6_1, N6)")
-    func N6_listsComeBack() async throws {
-        try await TestNode.run(shards: 1) { node in
-            try await node.set(["leaseSeconds": 5, "graceSeconds": 2])
-            try await node.add(names(4))
-            let silent = try await node.registered(1)
-            let other = try await node.registered(2)
-            #expect(try await silent.lease().json["granted"].int == 1)
-            node.clock.advance(by: .seconds(6))
-            #expect(try await other.lease().json["granted"].int == 0)
-            node.clock.advance(by: .seconds(2))
-            try await node.settled { try await node.counts()["leased"].int == 0 }
-            // It counts as an attempt only under a client that has finished a bucket before.
-            #expect(try await other.lease().json["leases"][0]["attempt"].int == 1)
-        }
-    }
-
     @Test("after its last attempt a task is failed, visible, and may be rechecked")
     func attemptsEnd() async throws {
         try await TestNode.run(shards: 1) { node in

@@ -213,4 +213,35 @@ struct FunctionalTests {
             #expect((counts["pending"].int ?? 0) + (counts["bucketed"].int ?? 0) == 1500)
         }
     }
+
+    @Test("100 clients fetch lists: every user in at most one live lease (F1, I1)")
+    func F1_hundredClients() async throws {
+        try await TestNode.run(shards: 16) { node in
+            try await node.set(["bucketSize": 20])
+            try await node.add(names(4000))
+            let volunteers = try await node.registered(many: 100)
+            let grants = try await volunteers.concurrently { try await $0.lease(count: 2) }
+            let users = grants.flatMap { $0.json["leases"].array }.flatMap(\.names)
+            #expect(users.count == Set(users).count)
+            #expect(users.count > 2000)
+            #expect(try await node.counts()["leased"].int == users.count)
+        }
+    }
+
+    @Test("a client can list the services that are offered to it, and nobody else's")
+    func offeredServices() async throws {
+        try await TestNode.run { node in
+            let (volunteer, other) = (try await node.registered(1), try await node.registered(2))
+            let path = "/v1/clients/\(volunteer.id)/services"
+            let items = try await volunteer.call(.GET, path).json["items"].array
+            #expect(
+                items.map { $0["name"].string } == [
+                    "dmcheck", "dmcheck-bluesky", "followers", "followers-bluesky", "followings", "followings-bluesky",
+                    "profile-sample",
+                ])
+            #expect(items.map { $0["platform"].string } == ["x", "bluesky", "x", "bluesky", "x", "bluesky", "x"])
+            #expect(try await other.call(.GET, path).status == 403)
+            #expect(try await node.api.call(.GET, path).status == 401)
+        }
+    }
 }

@@ -68,21 +68,6 @@ struct NonFunctionalTests {
         }
     }
 
-    @Test("the oldest epoch goes first (N5, 7.5.3)")
-    func N5_oldestFirst() async throws {
-        try await TestNode.run(shards: 1) { node in
-            try await node.set(["bucketSize": 5, "maxOutstanding": 1000])
-            try await node.add(names(20, prefix: "old"))
-            node.clock.advance(by: .seconds(601))
-            try await node.add(names(20, prefix: "new"))
-            let volunteer = try await node.registered(1)
-            for turn in 0..<8 {
-                let lease = try await volunteer.take()
-                #expect(lease.names.allSatisfy { $0.hasPrefix(turn < 4 ? "old" : "new") })
-            }
-        }
-    }
-
     @Test("a task that waits too long is visible (N8)")
     func N8_longestWait() async throws {
         try await TestNode.run { node in

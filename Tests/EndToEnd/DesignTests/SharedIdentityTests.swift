@@ -5,7 +5,7 @@ import Testing
 
 @Suite("7.4 Several processes under one identity", .needsRealNodes)
 struct SharedIdentityTests {
-    @Test("two that register concurrently with the same details are one identity")
+    @Test("two that register concurrently with the same details are one identity (7.4.1)")
     func T_7_4_1_bothRegister() async throws {
         try await TestNode.run { node in
             let one = node.volunteer(1)
@@ -19,7 +19,7 @@ struct SharedIdentityTests {
         }
     }
 
-    @Test("two that report the same rows: stored once, the second is replayed, counted once")
+    @Test("two that report the same rows: stored once, the second is replayed, counted once (7.4.2)")
     func T_7_4_2_sameRows() async throws {
         try await TestNode.run(shards: 1) { node in
             try await node.add(names(30))
@@ -38,7 +38,7 @@ struct SharedIdentityTests {
         }
     }
 
-    @Test("one unregisters while one reports: accepted before, refused after, never half", arguments: 0..<10)
+    @Test("one unregisters while one reports: accepted before, refused after, never half (7.4.3)", arguments: 0..<10)
     func T_7_4_3_unregisterAgainstReport(turn: Int) async throws {
         try await TestNode.run(shards: 2) { node in
             try await node.add(names(40))

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("7.5 Concurrency, with real parallel requests", .needsRealNodes)
 struct ConcurrencyTests {
-    @Test("100 clients and one bucket left: exactly one gets it (T_7_5_1, N10)", arguments: 0..<3)
+    @Test("100 clients and one bucket left: exactly one gets it (7.5.1, N10)", arguments: 0..<3)
     func T_7_5_1_oneBucketLeft(round: Int) async throws {
         try await TestNode.run { node in
             try await node.add(["only"])
@@ -17,7 +17,7 @@ struct ConcurrencyTests {
         }
     }
 
-    @Test("two clients and one bucket, one after the other")
+    @Test("two clients and one bucket, one after the other (7.5.2)")
     func T_7_5_2_differentTimes() async throws {
         try await TestNode.run { node in
             try await node.add(["only"])
@@ -28,21 +28,7 @@ struct ConcurrencyTests {
         }
     }
 
-    @Test("100 clients fetch lists: every user in at most one live lease (F1, I1)")
-    func F1_hundredClients() async throws {
-        try await TestNode.run(shards: 16) { node in
-            try await node.set(["bucketSize": 20])
-            try await node.add(names(4000))
-            let volunteers = try await node.registered(many: 100)
-            let grants = try await volunteers.concurrently { try await $0.lease(count: 2) }
-            let users = grants.flatMap { $0.json["leases"].array }.flatMap(\.names)
-            #expect(users.count == Set(users).count)
-            #expect(users.count > 2000)
-            #expect(try await node.counts()["leased"].int == users.count)
-        }
-    }
-
-    @Test("forming, granting, adding, deleting and reporting at once: no user twice, none missed, older pool first")
+    @Test("forming, granting, adding, deleting and reporting at once: no user twice, none missed (7.5.3, 7.5.5)")
     func T_7_5_3_and_T_7_5_5_allAtOnce() async throws {
         try await TestNode.run(shards: 4) { node in
             try await node.set(["bucketSize": 10])
@@ -82,7 +68,22 @@ struct ConcurrencyTests {
         }
     }
 
-    @Test("clients come and go: every task is done exactly once")
+    @Test("the oldest epoch goes first (N5, 7.5.3)")
+    func N5_oldestFirst() async throws {
+        try await TestNode.run(shards: 1) { node in
+            try await node.set(["bucketSize": 5, "maxOutstanding": 1000])
+            try await node.add(names(20, prefix: "old"))
+            node.clock.advance(by: .seconds(601))
+            try await node.add(names(20, prefix: "new"))
+            let volunteer = try await node.registered(1)
+            for turn in 0..<8 {
+                let lease = try await volunteer.take()
+                #expect(lease.names.allSatisfy { $0.hasPrefix(turn < 4 ? "old" : "new") })
+            }
+        }
+    }
+
+    @Test("clients come and go: every task is done exactly once (7.5.4)")
     func T_7_5_4_comeAndGo() async throws {
         try await TestNode.run(shards: 4) { node in
             try await node.set(["bucketSize": 15, "coolDownSeconds": 0])

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("7.1 Registering and unregistering", .needsRealNodes)
 struct RegistrationTests {
-    @Test("a first registration is stored, with the secret's hash only")
+    @Test("a first registration is stored, with the secret's hash only (7.1.1)")
     func T_7_1_1_firstRegistration() async throws {
         try await TestNode.run { node in
             let volunteer = node.volunteer(1)
@@ -22,24 +22,7 @@ struct RegistrationTests {
         }
     }
 
-    @Test("a client can list the services that are offered to it, and nobody else's")
-    func offeredServices() async throws {
-        try await TestNode.run { node in
-            let (volunteer, other) = (try await node.registered(1), try await node.registered(2))
-            let path = "/v1/clients/\(volunteer.id)/services"
-            let items = try await volunteer.call(.GET, path).json["items"].array
-            #expect(
-                items.map { $0["name"].string } == [
-                    "dmcheck", "dmcheck-bluesky", "followers", "followers-bluesky", "followings", "followings-bluesky",
-                    "profile-sample",
-                ])
-            #expect(items.map { $0["platform"].string } == ["x", "bluesky", "x", "bluesky", "x", "bluesky", "x"])
-            #expect(try await other.call(.GET, path).status == 403)
-            #expect(try await node.api.call(.GET, path).status == 401)
-        }
-    }
-
-    @Test("registering again after unregistering keeps the time of the first registration")
+    @Test("registering again after unregistering keeps the time of the first registration (7.1.2)")
     func T_7_1_2_againAfterUnregistering() async throws {
         try await TestNode.run { node in
             let volunteer = node.volunteer(1)
@@ -56,7 +39,7 @@ struct RegistrationTests {
         }
     }
 
-    @Test("registering again without unregistering succeeds and touches no lease")
+    @Test("registering again without unregistering succeeds and touches no lease (7.1.3)")
     func T_7_1_3_againWithoutUnregistering() async throws {
         try await TestNode.run(shards: 1) { node in
             try await node.add(names(5))
@@ -76,36 +59,32 @@ struct RegistrationTests {
         }
     }
 
-    @Test(
-        "a missing or wrong field is refused by name, and nothing is stored",
-        arguments: [
-            (["secret": .string(String(repeating: "x", count: 43))], 422, "screenName"),
+    @Test("a missing or wrong field is refused by name, and nothing is stored (7.1.4)")
+    func T_7_1_4_noDetail() async throws {
+        let secret: JSON = .string(String(repeating: "x", count: 43))
+        let refusals: [(body: JSON, status: Int, field: String)] = [
+            (["secret": secret], 422, "screenName"),
             (["screenName": "v"], 422, "secret"),
             (["screenName": "v", "secret": "short"], 422, "secret"),
-            (["screenName": "not a name", "secret": .string(String(repeating: "x", count: 43))], 422, "screenName"),
-            (["screenName": 7, "secret": .string(String(repeating: "x", count: 43))], 400, "screenName"),
-            (["screenName": .null, "secret": .string(String(repeating: "x", count: 43))], 400, "screenName"),
-            (["screenName": "v", "secret": .string(String(repeating: "x", count: 43)), "extra": 1], 422, "extra"),
-            (
-                [
-                    "screenName": "v", "secret": .string(String(repeating: "x", count: 43)),
-                    "capability": ["maxBuckets": 0],
-                ],
-                422, "capability.maxBuckets"
-            ),
-        ] as [([String: JSON], Int, String)])
-    func T_7_1_4_noDetail(body: [String: JSON], status: Int, field: String) async throws {
+            (["screenName": "not a name", "secret": secret], 422, "screenName"),
+            (["screenName": 7, "secret": secret], 400, "screenName"),
+            (["screenName": .null, "secret": secret], 400, "screenName"),
+            (["screenName": "v", "secret": secret, "extra": 1], 422, "extra"),
+            (["screenName": "v", "secret": secret, "capability": ["maxBuckets": 0]], 422, "capability.maxBuckets"),
+        ]
         try await TestNode.run { node in
-            let answer = try await node.api.call(.PUT, "/v1/clients/42", body: .object(body))
-            #expect(answer.status == status, "\(answer.text)")
-            #expect(answer.slug == (status == 400 ? "invalid-request" : "invalid-fields"))
-            #expect(answer.json["field"].string == field)
-            #expect(try await node.api.operate(.GET, "/v1/clients/42").status == 404)
-            #expect(try await node.api.operate(.GET, "/v1/clients").json["items"].array.isEmpty)
+            for (body, status, field) in refusals {
+                let answer = try await node.api.call(.PUT, "/v1/clients/42", body: body)
+                #expect(answer.status == status, "\(answer.text)")
+                #expect(answer.slug == (status == 400 ? "invalid-request" : "invalid-fields"))
+                #expect(answer.json["field"].string == field)
+                #expect(try await node.api.operate(.GET, "/v1/clients/42").status == 404)
+                #expect(try await node.api.operate(.GET, "/v1/clients").json["items"].array.isEmpty)
+            }
         }
     }
 
-    @Test("an id that is known under another screen name or secret is refused as taken")
+    @Test("an id that is known under another screen name or secret is refused as taken (7.1.5)")
     func T_7_1_5_wrongDetail() async throws {
         try await TestNode.run { node in
             let volunteer = try await node.registered(1)
@@ -125,7 +104,7 @@ struct RegistrationTests {
         }
     }
 
-    @Test("a flood of registrations is refused by source")
+    @Test("a flood of registrations is refused by source (7.1.6)")
     func T_7_1_6_registrationFlood() async throws {
         try await TestNode.run { node in
             let changed = try await node.api.operate(.PATCH, "/v1/settings", ["registrationsPerMinutePerSource": 5])
@@ -142,7 +121,7 @@ struct RegistrationTests {
         }
     }
 
-    @Test("unregistering with a wrong detail changes nothing")
+    @Test("unregistering with a wrong detail changes nothing (7.1.7)")
     func T_7_1_7_unregisterWrongDetail() async throws {
         try await TestNode.run { node in
             try await node.add(names(3))
@@ -159,7 +138,7 @@ struct RegistrationTests {
         }
     }
 
-    @Test("a registration whose answer was lost may be repeated with the same outcome")
+    @Test("a registration whose answer was lost may be repeated with the same outcome (7.1.8)")
     func T_7_1_8_retryAfterLostAnswer() async throws {
         try await TestNode.run { node in
             let volunteer = node.volunteer(1)

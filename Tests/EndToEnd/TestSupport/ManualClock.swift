@@ -6,7 +6,7 @@ import Synchronization
 import Values
 
 /// A manually advanced clock, for testing a whole node in virtual time.
-final class ManualClock: NodeClock {
+package final class ManualClock: NodeClock {
     private struct Sleeper {
         let id: UInt64
         let deadline: Duration
@@ -25,19 +25,19 @@ final class ManualClock: NodeClock {
     private let state: Mutex<State>
 
     /// Starts at `wall`, by default 2026-01-01 00:00 UTC.
-    init(wall: Timestamp = Timestamp(milliseconds: 1_767_225_600_000)) {
+    package init(wall: Timestamp = Timestamp(milliseconds: 1_767_225_600_000)) {
         state = Mutex(State(moment: Moment(monotonic: .zero, wall: wall)))
     }
 
-    var runsByItself: Bool { false }
+    package var runsByItself: Bool { false }
 
-    func now() -> Moment { state.withLock { $0.moment } }
+    package func now() -> Moment { state.withLock { $0.moment } }
 
     /// Sets only the wall clock back.
-    func setBack(seconds: Int) { state.withLock { $0.moment.wall = $0.moment.wall.adding(seconds: -seconds) } }
+    package func setBack(seconds: Int) { state.withLock { $0.moment.wall = $0.moment.wall.adding(seconds: -seconds) } }
 
     /// Advances both clocks and wakes the sleepers that are due.
-    func advance(by duration: Duration) {
+    package func advance(by duration: Duration) {
         let woken = state.withLock { state in
             let milliseconds =
                 duration.components.seconds * 1000 + duration.components.attoseconds / 1_000_000_000_000_000
@@ -51,7 +51,7 @@ final class ManualClock: NodeClock {
         for sleeper in woken { sleeper.wake(true) }
     }
 
-    func sleep(until deadline: Duration) async throws {
+    package func sleep(until deadline: Duration) async throws {
         let id = state.withLock { state in
             state.nextID += 1
             return state.nextID
@@ -80,7 +80,7 @@ final class ManualClock: NodeClock {
         if !reached { throw CancellationError() }
     }
 
-    func schedule(
+    package func schedule(
         at deadline: Duration, on loop: any EventLoop, _ action: @escaping @Sendable () -> Void
     ) -> @Sendable () -> Void {
         // Without a task in between, the loop has the action before anything that follows the advance.

@@ -7,22 +7,21 @@ import NIOSSL
 import Node
 import Routes
 import SeededRandom
-import TestSupport
 import Testing
 import Values
 
 /// A whole node in this process: its own folder, real TLS on a free port, real SQLite on disk, and a clock that stands still
 /// until the test moves it.
-struct TestNode: Sendable {
-    let clock: ManualClock
-    let api: API
-    let folder: String
-    let running: RunningNode
+package struct TestNode: Sendable {
+    package let clock: ManualClock
+    package let api: API
+    package let folder: String
+    package let running: RunningNode
 
     /// Runs `body` against a fresh node and then cleans up.
     ///
     /// - Parameter hasOwnVolunteer: whether the node believes that it was started with `--work`. No volunteer runs.
-    static func run(
+    package static func run(
         shards: Int = 4, hasOwnVolunteer: Bool = false, isPlayground: Bool = true,
         _ body: (TestNode) async throws -> Void
     ) async throws {
@@ -34,7 +33,7 @@ struct TestNode: Sendable {
     }
 
     /// Runs `body` against the node of `folder`, which may have served before.
-    static func run(
+    package static func run(
         in folder: String, clock: ManualClock, shards: Int = 4, hasOwnVolunteer: Bool = false,
         isPlayground: Bool = true, seed: UInt64? = nil,
         _ body: (TestNode) async throws -> Void
@@ -51,7 +50,7 @@ struct TestNode: Sendable {
     /// Runs a node in this process, under any clock.
     ///
     /// - Parameter seed: decides the placement key and the choice of buckets.
-    static func serve(
+    package static func serve(
         in folder: String, clock: any NodeClock, shards: Int, hasOwnVolunteer: Bool = false, isPlayground: Bool = true,
         seed: UInt64?,
         _ body: (RunningNode, API) async throws -> Void
@@ -89,10 +88,10 @@ struct TestNode: Sendable {
         try outcome.get()
     }
 
-    func volunteer(_ number: Int) -> Volunteer { Volunteer(api, number) }
+    package func volunteer(_ number: Int) -> Volunteer { Volunteer(api, number) }
 
     /// A registered volunteer with high limits.
-    func registered(_ number: Int, usersPerWindow: Int = 100_000) async throws -> Volunteer {
+    package func registered(_ number: Int, usersPerWindow: Int = 100_000) async throws -> Volunteer {
         let volunteer = volunteer(number)
         let answer = try await volunteer.register([
             "usersPerWindow": .number(Double(usersPerWindow)), "windowSeconds": 900,
@@ -103,7 +102,7 @@ struct TestNode: Sendable {
 
     /// Adds and marks users; `names` are taken as they are.
     @discardableResult
-    func add(_ names: [String], service: String = "dmcheck", priority: String = "normal") async throws -> JSON {
+    package func add(_ names: [String], service: String = "dmcheck", priority: String = "normal") async throws -> JSON {
         let answer = try await api.operate(
             .POST, "/v1/users",
             [
@@ -115,26 +114,26 @@ struct TestNode: Sendable {
     }
 
     /// Changes settings of a service.
-    func set(_ settings: [String: Int], of service: String = "dmcheck") async throws {
+    package func set(_ settings: [String: Int], of service: String = "dmcheck") async throws {
         let answer = try await api.operate(
             .PUT, "/v1/services/\(service)", .object(settings.mapValues { .number(Double($0)) }))
         #expect([200, 201].contains(answer.status), "\(answer.text)")
     }
 
-    func counts(service: String = "dmcheck") async throws -> JSON {
+    package func counts(service: String = "dmcheck") async throws -> JSON {
         try await api.operate(.GET, "/v1/counts?service=\(service)").json
     }
 
-    func user(_ name: String) async throws -> JSON { try await api.operate(.GET, "/v1/users/\(name)").json }
+    package func user(_ name: String) async throws -> JSON { try await api.operate(.GET, "/v1/users/\(name)").json }
 }
 
 /// `count` distinct names with this prefix.
-func names(_ count: Int, prefix: String = "user") -> [String] { (0..<count).map { "\(prefix)\($0)" } }
+package func names(_ count: Int, prefix: String = "user") -> [String] { (0..<count).map { "\(prefix)\($0)" } }
 
 extension TestNode {
     /// Waits for something that a timer of the node triggers. Polls every few virtual milliseconds, and fails after
     /// `tries`.
-    func settled(
+    package func settled(
         tries: Int = 500, sourceLocation: SourceLocation = #_sourceLocation, _ condition: () async throws -> Bool
     ) async throws {
         for _ in 0..<tries {
@@ -148,7 +147,7 @@ extension TestNode {
 
 extension TestNode {
     /// Several registered volunteers with high limits.
-    func registered(many count: Int) async throws -> [Volunteer] {
+    package func registered(many count: Int) async throws -> [Volunteer] {
         // They all call from one address.
         _ = try await api.operate(
             .PATCH, "/v1/settings",

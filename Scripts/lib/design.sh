@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154  # root is set by common.sh
+# The part of Scripts/test that reports on the test cases of the design.
+
+# judge_cases FILE: prints a line for each case that Requirements.md lists, with its title and its outcome in this output of
+# Swift Testing. Fails unless all have passed. A test names its cases at the end of its title: "... (7.5.3, 7.5.5)".
+#
+# The report in XML would not do: it is cut short by a crash, and with Swift Build it has only the last test target.
+judge_cases() {
+    awk '
+        function outcome_of(number) {
+            if (seen[number, "failed"]) return "FAILED"
+            if (seen[number, "started"] > seen[number, "passed"]) return "DID NOT END"
+            if (seen[number, "skipped"]) return "SKIPPED"
+            if (seen[number, "passed"]) return "passed"
+            return has_ended ? "NO TEST" : "NOT RUN"
+        }
+        NR == FNR {
+            if (!/^\| [0-9]+\.[0-9.]+ \|/) next
+            numbers[++cases] = $2
+            split($0, parts, /\*\*/)
+            titles[cases] = parts[2]
+            if (length(parts[2]) > width) width = length(parts[2])
+            next
+        }
+        /^[^ ]+ +Test run with / { has_ended = 1 }
+        match($0, /^[^ ]+ +Test "[^"]*\([^"()]*\)" (with [0-9]+ test cases? )?(started|passed|failed|skipped)/) {
+            split(substr($0, 1, RLENGTH), parts, "\"")
+            codes = parts[2]; gsub(/^.*\(|\)$/, "", codes)
+            event = parts[3]; sub(/.* /, "", event)
+            for (position = split(codes, named, ", "); position > 0; position--) seen[named[position], event]++
+        }
+        END {
+            for (position = 1; position <= cases; position++) {
+                outcome = outcome_of(numbers[position])
+                passed += (outcome == "passed")
+                printf "%-6s %-" width "s  %s\n", numbers[position], titles[position], outcome
+            }
+            printf "%d of %d cases passed\n", passed, cases
+            exit !(cases && passed == cases)
+        }' "$root/Sources/Manual/Requirements.md" "$1"
+}
