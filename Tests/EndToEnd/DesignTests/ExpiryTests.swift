@@ -15,12 +15,22 @@ struct ExpiryTests {
             for _ in 0..<5 {
                 let now = try await volunteer.call(.GET, "/v1/leases/\(lease.id)").json
                 seen.append("\(now["state"].string ?? "gone") \(now["slow"].bool ?? false)")
+                // The operator sees the same, and who holds it.
+                let listed = try await node.api.operate(.GET, "/v1/live-leases").json["items"].array
+                #expect(listed.map { $0["client"].string } == [volunteer.id])
+                for field in ["state", "slow", "deadline", "remaining"] {
+                    #expect(listed.map { $0[field] } == [now[field]], "\(field)")
+                }
+                let slow = try await node.api.operate(.GET, "/v1/live-leases?slow=true").json["items"].array
+                #expect(slow == listed.filter { $0["slow"].bool == true })
+                #expect(try await node.api.operate(.GET, "/v1/stats").json["leasesSlow"].int == slow.count)
                 _ = try await volunteer.record()
                 node.clock.advance(by: .seconds(310))
             }
             #expect(seen == ["open false", "open false", "open true", "open true", "dead true"])
             try await node.settled { try await volunteer.record()["statistics"]["bucketsReleased"].int == 1 }
             #expect(try await volunteer.call(.GET, "/v1/leases").json["items"].array.isEmpty)
+            #expect(try await node.api.operate(.GET, "/v1/live-leases").json["items"] == .array([]))
         }
     }
 
