@@ -75,8 +75,8 @@ struct LeaseSections {
             return [holders.link(lease.client)] + cells
         }
         let meaning: HTML = """
-            <p class="note">A lease is slow when half of its time has passed without a report. It is dead after its \
-            deadline, and its accounts go to another volunteer when the grace period ends.</p>
+            <p class="note">Slow: half of its time has passed without a report. Dead: past its deadline, so \
+            another volunteer will get its accounts.</p>
             """
         return leases.contains { $0.slow || $0.state == "dead" } ? "\(table)\(meaning)" : table
     }
