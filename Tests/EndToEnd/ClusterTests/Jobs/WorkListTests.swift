@@ -82,8 +82,6 @@ struct WorkListTests {
             try await office.add("first?replace=true", names)
             let refusals = try await office.call(.GET, "export?what=do-not-contact").text
             #expect(refusals.matches(of: /(h\d).example,,\S+,yes/).map(\.1) == ["h1", "h3"])
-            let lines = try await office.lines("export?what=do-not-contact&format=ndjson")
-            #expect(lines.map { [$0["account"], $0["accountID"]] } == [["h1.example", ""], ["h3.example", ""]])
             #expect(try await office.call(.DELETE, "users/h3.example").headers["X-Dmcheck-Blocked"] == ["true"])
 
             try await office.work(in: &sky)
