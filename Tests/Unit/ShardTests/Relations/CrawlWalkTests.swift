@@ -68,7 +68,7 @@ struct CrawlWalkTests {
         let crawl = try crawl()
         try beginWalk(in: crawl)
         for id in crawl.shards.ids { try crawl.shards.load(crawl.shards.machine(id).snapshot(), into: id) }
-        try crawl.shards.idle(seconds: 31)
+        try crawl.shards.idle(seconds: 30 + crawl.shards.ids.count)
         try review(crawl)
         #expect(try waiting(in: crawl) == 0)
         try crawl.settle()
