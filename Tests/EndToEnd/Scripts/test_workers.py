@@ -52,6 +52,12 @@ class Workers(unittest.TestCase):
         [lease] = special("POST", "/v1/leases", {"service": "chats", "waitSeconds": 5})["leases"]
         self.assertIs(lease["ownChecker"], True)
 
+    def test_a_client_that_waits_is_told_whether_it_is_vouched_for(self):
+        client, waiting = self.register(1), {"waitSeconds": 1}
+        self.assertIs(client("POST", "/v1/leases", waiting)["vouched"], False)
+        self.operate("client", "vouch", "1")
+        wait_until(lambda: client("POST", "/v1/leases", waiting)["vouched"], "the vouching is told")
+
     def test_the_advice_for_such_a_service_gets_it_answered(self):
         self.assertNotIn("direct messages", self.add_service())
         advice = self.operate("stats")

@@ -67,16 +67,6 @@ struct HeldBackWorkTests {
         }
     }
 
-    @Test("an empty grant tells a client that waits whether it is vouched for")
-    func vouching() async throws {
-        try await TestNode.run { node in
-            let volunteer = try await node.registered(1)
-            #expect(try await volunteer.lease(wait: 1).json["vouched"] == false)
-            _ = try await node.api.operate(.POST, "/v1/clients/\(volunteer.id)/vouch")
-            try await node.settled { try await volunteer.lease(wait: 1).json["vouched"] == true }
-        }
-    }
-
     @Test("a throttle is shown until the volunteer is reinstated")
     func throttle() async throws {
         try await TestNode.run(shards: 2) { node in
