@@ -113,7 +113,8 @@ export function enableInvites(form) {
     const notes = [
       ...(invite.warnings ?? []).map((/** @type {string} */ warning) => `Warning: ${warning}.`),
       reachNote(invite.link, invite.localOnly),
-      invite.browsersWarn && "Browsers warn about the node's certificate. To end that, set up a proxy with a public certificate, and name it with --public-url.",
+      invite.browsersWarn &&
+        "Browsers warn about the node's certificate. To end that, set up a proxy with a public certificate, and name it with --public-url.",
       settings.enrollment === "open"
         ? "Anybody who finds the page can join without it, also after it has ended. You can change that under Volunteers."
         : "Nobody can join without an invite.",
