@@ -101,11 +101,7 @@ package struct ExecChecker: Checker {
         while (try? await Task.sleep(for: .milliseconds(100))) != nil {
             var info: siginfo_t = siginfo_t()
             guard waitid(P_PID, id_t(leader), &info, WSTOPPED | WNOHANG | WNOWAIT) == 0 else { continue }
-            #if canImport(Darwin)
-                let cause: Int32 = info.si_status
-            #else
-                let cause: Int32 = info._sifields._sigchld.si_status
-            #endif
+            let cause: Int32 = info._sifields._sigchld.si_status
             guard cause == SIGTTIN || cause == SIGTTOU else { continue }
             kill(-leader, SIGKILL)
             throw CheckerFailure(
