@@ -169,7 +169,8 @@ final class UpgradeTests {
     /// Nodes of both versions take ticks from a file, revisions, marks and several groups alike. Only the mark stays.
     private func checkOldContacts(at node: Member) async throws {
         let id = "did:plc:marked\(marked.count)"
-        let file = "handle,did,sent\nmarked\(marked.count).example,\(id),yes\n"
+        let row = "marked\(marked.count).example,\(id)"
+        let (file, members) = ("handle,did,sent\n\(row),yes\n", "handle,did\n\(row)\n")
         let profile = "https://bsky.app/profile/did:plc:me"
         let sources = ["\(profile)/lists/members", "\(profile)/post/news/liked-by"]
         let note = "/v1/datasets/groups/notes/\(id)"
@@ -177,7 +178,7 @@ final class UpgradeTests {
             $0["contacted"] == 1
         }
         try await node.call(
-            .PUT, "/v1/datasets/groups?source=\(sources.joined(separator: "+"))", csv: file, status: [201]
+            .PUT, "/v1/datasets/groups?source=\(sources.joined(separator: "+"))", csv: members, status: [201]
         ) { $0["sources"] == .array(sources.map(JSON.string)) }
         try await node.call(.PUT, note, ["note": "first", "revision": 0, "doNotContact": true]) {
             $0["revision"] == 1 && $0["elsewhere"][0]["dataset"] == "ticked"
