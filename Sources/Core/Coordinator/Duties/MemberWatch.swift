@@ -40,7 +40,9 @@ struct MemberWatch {
         case .joining: isCaughtUp(member.node, in: group) ? .active : nil
         case .active where member.node != identity.node:
             isDeadTooLong(member.node, peers, at: now) && mayLoseOneMore ? .lost : nil
-        case .lost where peers.isConnected(member.node) && !member.isLeaving: .active
+        // A member that has returned may lead the registry by now, and has no link to itself.
+        case .lost where !member.isLeaving:
+            member.node == identity.node || peers.isConnected(member.node) ? .active : nil
         case .active, .lost, .draining: nil
         }
     }
