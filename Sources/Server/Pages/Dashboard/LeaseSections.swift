@@ -59,7 +59,7 @@ struct LeaseSections {
             let page: Page<LiveLease> = visit.page(of: all.sorted { $0.grantedAt < $1.grantedAt }, cursor: "leases")
             return await visit.linked(page, cursor: "leases") { table($0, holders: nil) }
         }
-        return .section("Leases that it holds", id: "leases", content)
+        return .section("Buckets that it holds", id: "leases", content)
     }
 
     /// - Parameter holders: `nil` on the holder's own page.
