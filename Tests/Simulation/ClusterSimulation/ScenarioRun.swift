@@ -89,17 +89,23 @@ final class ScenarioRun {
                 .init(name: .epochSeconds, value: 3), .init(name: .coolDownSeconds, value: 4),
                 .init(name: .maxAttempts, value: 50), .init(name: .redundancy, value: scenario.redundancy),
             ])
-        _ = try cluster.answer(to: RegistryCall(.putService(.dmcheck, change)).by(caller))
+        try configure(.putService(.dmcheck, change))
         var settings: ClusterSettings = cluster.nodes.first?.process?.coordinator.registry.settings ?? ClusterSettings()
         settings.malfunction.enabled = false
         // All clients share one source address, and many leases are never reported.
         settings.unreportedUsersPerSource = 1_000_000
         settings.replaceAfterSeconds = scenario.replaceAfterSeconds
-        _ = try cluster.answer(to: RegistryCall(.putSettings(settings)).by(caller))
+        try configure(.putSettings(settings))
         for _ in 0..<scenario.pins { try cluster.pinRandomShard(by: caller) }
         if scenario.samplesTrust { try prepareTrust() }
         if !scenario.design.isPlayground { try inviteCrew() }
         try accounts?.prepare()
+    }
+
+    /// The newest node may not run yet, because the node operator can get a view from before its joining. It takes no call then.
+    private func configure(_ command: RegistryCommand) throws {
+        for _ in 0..<20 where try cluster.answer(to: RegistryCall(command).by(caller)) != nil { return }
+        report("no node takes the scenario's settings")
     }
 
     /// Honest volunteers become trusted early in the run. The last two share a network.
@@ -110,7 +116,7 @@ final class ScenarioRun {
                 .init(name: .trust, value: 1), .init(name: .trustAfter, value: 20),
                 .init(name: .spotCheckShare, value: ServiceSettings.wholeShare / 5),
             ])
-        _ = try cluster.answer(to: RegistryCall(.putService(.dmcheck, change)).by(caller))
+        try configure(.putService(.dmcheck, change))
         volunteers[0].lies = true
         for (number, volunteer) in volunteers.enumerated() {
             volunteer.source = Source("10.0.\(min(number, volunteers.count - 2)).\(number + 1)") ?? .local
@@ -124,7 +130,7 @@ final class ScenarioRun {
             let command: RegistryCommand = .createInvite(
                 digest: cluster.nodes[0].identity.inviteDigest(code), uses: 1, expiresAt: Timestamp(milliseconds: .max),
                 vouches: volunteer.onlyConfirms)
-            _ = try cluster.answer(to: RegistryCall(command).by(caller))
+            try configure(command)
         }
     }
 

@@ -87,7 +87,7 @@ struct ScenarioTests {
 
     @Test("1 to 12 nodes in a shape that the seed draws, whose zones fail or are cut off")
     func I22_drawnShapes() throws {
-        try Seeds.each(12, from: 1, failedOnce: [1_400_010, 2_622_297_220]) { seed in
+        try Seeds.each(12, from: 1, failedOnce: [1_400_010, 2_622_297_220, 2_797_219_570]) { seed in
             let scenario = Scenario.drawnShape(seed: seed)
             print("seed \(seed): \(scenario.shape)")
             _ = try run(scenario, seed: seed, atLeast: Floor(grants: 5, reports: 20))
