@@ -1,4 +1,5 @@
 import HashRing
+import Shard
 import ShardMessages
 import Testing
 import Values
@@ -67,6 +68,22 @@ struct LiveLeaseTests {
     func filters() throws {
         #expect(try clients(LiveLeaseFilter(client: holders[1].id, service: .dmcheck, at: shards.now)) == [10])
         #expect(try clients(LiveLeaseFilter(service: .followings, at: shards.now)).isEmpty)
+    }
+
+    @Test("among a shard's share of 4,096 holders, a page reads only the leases that it shows")
+    func crowd() throws {
+        try shards.add((20..<1100).map { "user\($0)" })
+        for holder in (100..<353).map({ Volunteer($0) }) {
+            try shards.register(holder)
+            _ = try shards.lease(holder)
+        }
+        let filter: LiveLeaseFilter = LiveLeaseFilter(at: shards.now)
+        #expect(try list(filter, Page(limit: 1000)).items.count == 256)
+
+        let before: UInt64 = shards[1].statements
+        #expect(try list(filter, Page(limit: 10)).items.count == 10)
+        _ = try shards.query(.lateLeases(at: shards.now, oldest: 10))
+        #expect(shards[1].statements - before < 30)
     }
 
     @Test("a node of 0.10.0, whose state version is 15, is never asked")
