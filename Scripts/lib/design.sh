@@ -2,14 +2,17 @@
 # shellcheck disable=SC2154  # root is set by common.sh
 # The part of Scripts/test that reports on the test cases of the design.
 
-# judge_cases FILE: prints a line for each case that Requirements.md lists, with its title and its outcome in this output of
-# Swift Testing. Fails unless all have passed. A test names its cases at the end of its title: "... (7.5.3, 7.5.5)".
+# judge_cases FILE ...: prints a line for each case that Requirements.md lists, with its title and its outcome in the output
+# and the reports of Swift Testing. Fails unless all have passed. A test names its cases at the end of its title,
+# "... (7.5.3, 7.5.5)", and at the start of its name, T_7_5_3_and_T_7_5_5_....
 #
-# The report in XML would not do: it is cut short by a crash, and with Swift Build it has only the last test target.
+# Neither source is enough. `swift test` can lose a piece of the output. A report is cut short by a crash, and with Swift Build
+# it has only the last test target.
 judge_cases() {
     awk '
         function outcome_of(number) {
             if (seen[number, "failed"]) return "FAILED"
+            if (seen[number, "reported"] && !seen[number, "reported otherwise"]) return "passed"
             if (seen[number, "started"] > seen[number, "passed"]) return "DID NOT END"
             if (seen[number, "skipped"]) return "SKIPPED"
             if (seen[number, "passed"]) return "passed"
@@ -22,6 +25,13 @@ judge_cases() {
             titles[cases] = parts[2]
             if (length(parts[2]) > width) width = length(parts[2])
             next
+        }
+        /^ *<testcase classname="DesignTests\./ {
+            for (rest = $0; match(rest, /T(_[0-9]+)+/); rest = substr(rest, RSTART + RLENGTH)) {
+                code = substr(rest, RSTART + 2, RLENGTH - 2); gsub(/_/, ".", code)
+                # The element of a test that has passed is empty.
+                seen[code, /\/>$/ ? "reported" : "reported otherwise"]++
+            }
         }
         /^[^ ]+ +Test run with / { has_ended = 1 }
         match($0, /^[^ ]+ +Test "[^"]*\([^"()]*\)" (with [0-9]+ test cases? )?(started|passed|failed|skipped)/) {
@@ -38,5 +48,5 @@ judge_cases() {
             }
             printf "%d of %d cases passed\n", passed, cases
             exit !(cases && passed == cases)
-        }' "$root/Sources/Manual/Requirements.md" "$1"
+        }' "$root/Sources/Manual/Requirements.md" "$@"
 }

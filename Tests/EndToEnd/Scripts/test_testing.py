@@ -130,6 +130,15 @@ class DesignCases(ScriptTest):
         self.assertEqual(others, {"7.1.1": "NO TEST", "7.2.1": "SKIPPED", "7.3.3": "FAILED", "7.3.4": "FAILED"})
         self.assertTrue(output.endswith("26 of 30 cases passed\n\ntest: failed: cases of the design\n"), output)
 
+    def test_the_report_stands_in_for_lost_lines_of_the_output(self):
+        lost = r"7\.1\.1|7\.2\.1|7\.5\.5.*passed"
+        (self.clone / "design").write_text("".join(line for line in passing_design().splitlines(True) if not re.search(lost, line)))
+        case = '    <testcase classname="DesignTests.Some" name="{}()" time="1"{}>'.format
+        cases = [case("T_7_1_1_first", " /"), case("T_7_5_3_and_T_7_5_5_both", " /"), case("T_7_2_1_bad", ""), "<failure />", "</testcase>"]
+        self.add("tests", f"{report(totals(30), *cases)}; {self.DESIGN}")
+        outcomes = self.outcomes(self.shell("Scripts/test --design", status=1))
+        self.assertEqual([case for case, outcome in outcomes.items() if outcome != "passed"], ["7.2.1"])
+
     def test_after_a_crash_it_tells_the_running_case_from_those_that_never_began(self):
         self.add("tests", """echo '◇ Test "one (7.1.2)" started.'; exit 132""")
         outcomes = self.outcomes(self.shell("Scripts/test --design", status=1))
