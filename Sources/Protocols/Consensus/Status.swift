@@ -60,11 +60,9 @@ package struct FollowerStatus: Hashable, Sendable {
 extension RaftGroup {
     /// This replica's view of the group. O(replicas).
     package var status: Status {
-        var transferee: ReplicaID?
         var followers: [FollowerStatus] = []
         var isEstablished = false
         if case .leader(let leader) = role {
-            transferee = leader.transfer?.to
             isEstablished = applied >= leader.first
             followers = leader.progress.map { followerStatus(of: $0) }
         }
@@ -73,6 +71,12 @@ extension RaftGroup {
             base: log.base, configuration: configuration,
             isChanging: isChanging, isEstablished: isEstablished,
             transferee: transferee, followers: followers)
+    }
+
+    /// The target of the leadership transfer in progress.
+    package var transferee: ReplicaID? {
+        guard case .leader(let leader) = role else { return nil }
+        return leader.transfer?.to
     }
 
     private var statusRole: Status.Role {

@@ -113,8 +113,6 @@ struct HostedGroup: Sendable {
     var isActive: Bool { life.activeID != nil }
     /// Whether the replica is active, and inputs about the shard refer to its present file.
     var isOpen: Bool { isActive && pendingOpens == 0 }
-    /// Whether the replica is new, and its first file is still being created.
-    var lacksFile: Bool { pendingOpens > 0 && summary == nil }
     var leads: Bool { replica?.raft.isLeader ?? false }
     /// Whether this node is the established leader and accepts commands and queries.
     var isEstablishedLeader: Bool { leaderState.leadership != nil }
@@ -123,6 +121,13 @@ struct HostedGroup: Sendable {
     /// unwrapping ``replica`` may copy it.
     @discardableResult @inline(__always)
     mutating func withReplica<Value>(_ change: (inout Replica) -> Value) -> Value? { replica?.update(change) }
+
+    /// Passes a Raft message to the replica. A new one ignores messages until its first file exists, so a leader adds
+    /// replicas no faster than this node creates their files.
+    mutating func receive(_ message: Consensus.Message, in agenda: inout Agenda) {
+        if pendingOpens > 0, summary == nil { return }
+        replica?.receive(message, in: &agenda)
+    }
 
     // MARK: A replica's life
 

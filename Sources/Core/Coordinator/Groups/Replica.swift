@@ -123,7 +123,7 @@ struct Replica: Sendable {
     mutating func proposeGathered(using random: inout some RandomNumberGenerator, in agenda: inout Agenda) -> [Proposal]
     {
         // During a leadership transfer, proposals wait for the next leader.
-        guard proposals.isDue, raft.status.transferee == nil else { return [] }
+        guard proposals.isDue, raft.transferee == nil else { return [] }
         var rejected: [Proposal] = []
         for proposal in proposals.takeDue() {
             let bytes = proposal.encoded(at: agenda.now.wall, using: &random)

@@ -83,7 +83,7 @@ extension NodeState {
         if groups[shard].isEstablishedLeader {
             duties[shard.index].noteLeases(batch.leases, in: &agenda)
         }
-        guard groups[shard].leads else { return }
+        guard groups[shard].withReplica({ $0.raft.isLeader }) == true else { return }
         for change in batch.credentials { duties[shard.index].callers.apply(change) }
         for case .leaseEnded in batch.credentials { requests.load.leases.makeRoom(for: 1, in: &agenda) }
         if leads(shard) { outboxes.noteEmitted(batch.emitted, by: shard, isServing: servesHere(shard), in: &agenda) }

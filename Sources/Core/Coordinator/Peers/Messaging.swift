@@ -40,9 +40,7 @@ extension NodeState {
         guard groups.has(message.group),
             peers.maySend(node, for: message.message.from, in: message.group, registry: registry)
         else { return }
-        // The leader then adds replicas no faster than this node creates their files.
-        guard !groups[message.group].lacksFile else { return }
-        groups[message.group].withReplica { $0.receive(message.message, in: &agenda) }
+        groups[message.group].receive(message.message, in: &agenda)
     }
 
     // MARK: Links
