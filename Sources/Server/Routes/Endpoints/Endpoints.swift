@@ -16,6 +16,7 @@ package struct Endpoints: Sendable {
     let clusterGauges: ClusterGauges
     let publicFigures: PublicFiguresCache
     let answerCopies = AnswerCopies()
+    let certificateTexts: CertificateTexts = CertificateTexts()
 
     package init(_ environment: HTTPEnvironment) {
         self.environment = environment

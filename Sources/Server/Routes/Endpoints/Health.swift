@@ -27,14 +27,14 @@ extension Endpoints {
             },
             Route(ShowAuthority.self) { _, _ in
                 guard let registry = environment.registry(),
-                    let certificate = try? Certificate(der: registry.secrets.authorityCertificate)
+                    let certificate = certificateTexts.text(of: registry.secrets.authorityCertificate)
                 else {
                     throw HTTPProblem.unavailable("This node has no registry yet.")
                 }
                 return .with {
-                    $0.certificate = certificate.pem
-                    let earlier: [Certificate] = registry.secrets.succession.compactMap { try? Certificate(der: $0) }
-                    $0.succession = earlier.isEmpty ? nil : earlier.map(\.pem).joined()
+                    $0.certificate = certificate
+                    let earlier: [String] = registry.secrets.succession.compactMap(certificateTexts.text(of:))
+                    $0.succession = earlier.isEmpty ? nil : earlier.joined()
                     $0.members = registry.members.map { member in
                         .with { ($0.http, $0.key) = (member.http, member.key.hex) }
                     }
