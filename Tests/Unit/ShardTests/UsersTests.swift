@@ -1,4 +1,5 @@
 import HashRing
+import Shard
 import ShardMessages
 import Testing
 import Values
@@ -107,6 +108,26 @@ struct UsersTests {
         #expect(try list(UserFilter(service: .dmcheck, lane: .urgent)).isEmpty)
         let prefixed = try list(UserFilter(service: .dmcheck, prefix: "user1"), limit: 7)
         #expect(prefixed.count == 111 && Set(prefixed.map(\.user.screenName)).count == 111)
+    }
+
+    @Test("a page reads few users beyond its own, and has a cursor only if another user follows")
+    func pageEnds() throws {
+        let shards = try Shards()
+        try shards.add((0..<200).map { "user\($0)" }, mark: nil)
+        var statements: [UInt64] = []
+        for limit in [1, 49, 50, 51, 199, 200, 201] {
+            let before: UInt64 = shards.machine(shards.ids[0]).statements
+            let answer: QueryResult = try shards.query(.users(UserFilter(service: .dmcheck), Page(limit: limit)))
+            statements.append(shards.machine(shards.ids[0]).statements - before)
+            guard case .users(let listing) = answer else {
+                Issue.record("no users were listed")
+                return
+            }
+            let expected: [String] = (0..<min(limit, 200)).map { "user\($0)" }
+            #expect(listing.items.map(\.user.screenName.folded) == expected)
+            #expect((listing.next != nil) == (limit < 200))
+        }
+        #expect(statements[1] < statements[4])
     }
 
     @Test("marking all unmarked users is a job with bounded steps")

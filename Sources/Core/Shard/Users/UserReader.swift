@@ -4,6 +4,9 @@ import Values
 
 /// Shows, lists and exports users.
 struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph, UsesIdentities {
+    /// The users that a listing reads at once, so that it reads few beyond its page.
+    private static let usersPerStep: Int = 50
+
     let stores: Stores
 
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
@@ -81,34 +84,45 @@ struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph, UsesIdenti
     /// Users by filter: in order of arrival, or by name where a prefix is given. Accounts without a name are listed
     /// only for the prefix `id:`, because the programs of earlier releases expect names.
     func list(_ filter: UserFilter, _ page: Page) throws -> QueryResult {
-        let (rows, next) = try scan(page, prefix: filter.prefix)
-        let wantsNameless: Bool = filter.prefix == ScreenName.idPrefix
         var items: [UserListItem] = []
-        for (position, user) in rows.enumerated() {
-            guard !filter.possiblyRenamed || !user.marks.isDisjoint(with: [.mismatch, .aliases]),
-                filter.prefix == nil || user.name?.isID == wantsNameless,
-                let reference = try wantsNameless ? listedByID(user) : listed(user)
-            else { continue }
-            // As in the counts, a user of another platform is not listed as unmarked, because the service could never
-            // mark it.
-            if filter.state == .unmarked, reference.screenName.platform != context.platform(of: filter.service) {
-                continue
+        var next: [UInt8]? = page.after
+        // The cursor behind a full page. It counts only if another user follows.
+        var end: [UInt8]?
+        for _ in 0..<Limits.usersPerScan / Self.usersPerStep {
+            let step = try scan(Page(after: next, limit: Self.usersPerStep), prefix: filter.prefix)
+            for user in step.rows {
+                if let end { return .users(Listing(items: items, next: end)) }
+                guard let found = try item(user, matching: filter) else { continue }
+                items.append(found)
+                if items.count == page.limit { end = cursor(behind: user, prefix: filter.prefix) }
             }
-            let item = try item(user, reference, service: filter.service)
-            guard filter.state.map({ $0 == item.state }) ?? true, filter.lane.map({ $0 == item.lane }) ?? true else {
-                continue
-            }
-            items.append(item)
-            if items.count == page.limit, position < rows.count - 1 || next != nil {
-                return .users(Listing(items: items, next: cursor(behind: user, prefix: filter.prefix)))
-            }
+            next = step.next
+            if next == nil { break }
         }
         return .users(Listing(items: items, next: next))
     }
 
+    private func item(_ user: UserRow, matching filter: UserFilter) throws -> UserListItem? {
+        let wantsNameless: Bool = filter.prefix == ScreenName.idPrefix
+        guard !filter.possiblyRenamed || !user.marks.isDisjoint(with: [.mismatch, .aliases]),
+            filter.prefix == nil || user.name?.isID == wantsNameless,
+            let reference = try wantsNameless ? listedByID(user) : listed(user)
+        else { return nil }
+        // As in the counts, a user of another platform is not listed as unmarked, because the service could never
+        // mark it.
+        if filter.state == .unmarked, reference.screenName.platform != context.platform(of: filter.service) {
+            return nil
+        }
+        let found: UserListItem = try item(user, reference, service: filter.service)
+        guard filter.state.map({ $0 == found.state }) ?? true, filter.lane.map({ $0 == found.lane }) ?? true else {
+            return nil
+        }
+        return found
+    }
+
     /// Every user with its current verdict, in order of arrival.
     func export(_ service: ServiceName, _ page: Page) throws -> QueryResult {
-        let (rows, next) = try scan(Page(after: page.after, limit: page.limit), prefix: nil, limit: page.limit)
+        let (rows, next) = try scan(page, prefix: nil)
         var items: [ExportRow] = []
         let hasNotes: Bool = ExportRow.hasNotes(in: service)
         for user in rows {
@@ -151,9 +165,8 @@ struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph, UsesIdenti
     }
 
     /// The next users to scan and the cursor after them. The cursor is `nil` at the end.
-    private func scan(
-        _ page: Page, prefix: String?, limit: Int = Limits.usersPerScan
-    ) throws -> (rows: [UserRow], next: [UInt8]?) {
+    private func scan(_ page: Page, prefix: String?) throws -> (rows: [UserRow], next: [UInt8]?) {
+        let limit: Int = page.limit
         let rows: [UserRow]
         if let prefix {
             let after = page.after.map { String(decoding: $0, as: UTF8.self) } ?? ""
