@@ -26,8 +26,9 @@ struct UserListing {
 
     /// Without a filter on tasks every service lists the same users. Each row is taken from its own service's page.
     private func mergedPage(_ page: PageRequest) async throws -> Listing<UserListItem> {
-        var listing = try await list(services.all[0], page)
-        for service in services.all.dropFirst() {
+        let likely: ServiceName = try await likelyService(of: page)
+        var listing = try await list(likely, page)
+        for service in services.all where service != likely {
             let places = listing.items.indices.filter {
                 services.service(on: listing.items[$0].user.screenName.platform) == service
             }
@@ -40,6 +41,15 @@ struct UserListing {
             }
         }
         return listing
+    }
+
+    /// The service of the page's first user. Most pages have only one platform, and are then read only once.
+    private func likelyService(of page: PageRequest) async throws -> ServiceName {
+        // With these filters, the search for the first user may cost as much as the page.
+        guard filter.prefix == nil, !filter.possiblyRenamed,
+            let first = try await list(services.all[0], PageRequest(cursor: page.cursor, limit: 1)).items.first
+        else { return services.all[0] }
+        return services.service(on: first.user.screenName.platform)
     }
 
     /// Reads one user that an import or a deletion has moved off the page between two reads; `nil` if it is deleted.
