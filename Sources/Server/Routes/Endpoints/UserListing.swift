@@ -1,4 +1,6 @@
 import Coordinator
+import Cryptography
+import HTTPServer
 import ShardMessages
 import Values
 
@@ -94,5 +96,29 @@ struct UserListing {
             if states.contains(where: { counts.byState[$0.rawValue] != 0 }) { return next }
         }
         return nil
+    }
+}
+
+extension Answer {
+    /// A page of `UserRow`. It is written directly, because encoding a model takes longer than reading its user.
+    package static func page(of users: Listing<UserListItem>) -> Answer {
+        .json(capacity: 512 + 128 * users.items.count) { json in
+            json.array("items") { json in
+                for item in users.items { json.object { $0.members(of: item) } }
+            }
+            json.field("nextCursor", orNull: users.next.map { Base64URL.encode($0) })
+        }
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func members(of item: UserListItem) {
+        members(
+            of: ShardMessages.UserReference(
+                screenName: item.user.screenName.withoutVariant, accountID: item.user.accountID))
+        field("state", item.state.rawValue)
+        field("priority", (item.lane ?? .normal).name)
+        field("attempt", item.attempt)
+        field("reason", ifPresent: item.failure?.name)
     }
 }

@@ -10,7 +10,7 @@ import Values
 extension Endpoints {
     var users: [Route] {
         [
-            Route(ListUsers.self) { operation, call in
+            Route(custom: ListUsers.self) { operation, call in
                 let services = targetServices(operation.service)
                 let filter = UserFilter(
                     service: services.all[0],
@@ -18,7 +18,7 @@ extension Endpoints {
                     lane: operation.priority, prefix: operation.prefix?.lowercased(),
                     possiblyRenamed: operation.possiblyRenamed)
                 let listing = UserListing(call: call, services: services, filter: filter)
-                return Page(try await listing.page(call.page), UserRow.init)
+                return .page(of: try await listing.page(call.page))
             },
             Route(ShowUser.self, handler: show),
             Route(ListUserEvents.self) { operation, call in
@@ -129,18 +129,6 @@ extension Endpoints {
         if blocks { try await call.run(BroadcastCall(.graph(.block(name, true)))) }
         for key in found.keys { try await call.run(UserDeletionCall(name: key, blocks: blocks, account: account)) }
         return blocks ? Answer.noContent.with(DeleteUser.blockedField, "true") : .noContent
-    }
-}
-
-extension UserRow {
-    fileprivate init(_ item: UserListItem) {
-        self.init()
-        screenName = item.user.screenName.withoutVariant.folded
-        accountID = item.user.accountID?.text
-        state = item.state.rawValue
-        priority = (item.lane ?? .normal).name
-        attempt = item.attempt
-        reason = item.failure?.name
     }
 }
 
