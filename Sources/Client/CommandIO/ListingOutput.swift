@@ -1,4 +1,5 @@
 import CheckClient
+import Values
 
 /// Writes a listing as it comes, at most a page at a time in memory.
 package struct ListingOutput<Item: Decodable & Sendable> {
@@ -19,26 +20,20 @@ package struct ListingOutput<Item: Decodable & Sendable> {
 
     /// Writes the items of a listing, up to `limit`. Returns their number.
     package mutating func add(_ call: Call<Page<Item>>, over client: ClusterClient, limit: Int) async throws -> Int {
-        var count: Int = 0
-        if json {
-            for try await item in client.items(of: call.verbatimItems()).prefix(limit) {
-                try add(item)
-                count += 1
-            }
-        } else {
-            // A table does not need the original JSON, which costs more than the item.
-            for try await item in client.items(of: call).prefix(limit) {
-                addRow(of: item)
-                count += 1
+        // A table does not need the original JSON, which costs more than the item.
+        guard json else {
+            return try await client.readPages(of: call, limit: limit) { items in
+                for item in items { addRow(of: item) }
             }
         }
-        return count
+        return try await client.readPages(of: call.verbatimItems(), limit: limit) { items in
+            put(lines: try items.map { try $0.json.quickLine })
+        }
     }
 
     package mutating func add(_ item: Verbatim<Item>) throws {
         guard json else { return addRow(of: item.value) }
-        Terminal.put((isFirst ? "{\"items\":[\n" : ",\n") + (try item.json.line))
-        isFirst = false
+        put(lines: [try item.json.line])
     }
 
     package mutating func end() {
@@ -47,6 +42,11 @@ package struct ListingOutput<Item: Decodable & Sendable> {
         } else {
             flush()
         }
+    }
+
+    private mutating func put(lines: [String]) {
+        Terminal.put((isFirst ? "{\"items\":[\n" : ",\n") + lines.joined(separator: ",\n"))
+        isFirst = false
     }
 
     private mutating func addRow(of item: Item) {
@@ -58,6 +58,44 @@ package struct ListingOutput<Item: Decodable & Sendable> {
         let lines: [String] = table.lines(rows)
         if !lines.isEmpty { Terminal.output(lines.joined(separator: "\n")) }
         rows = []
+    }
+}
+
+extension ClusterClient {
+    /// Passes on the first `limit` items, a page at a time. Returns their number.
+    fileprivate func readPages<Item>(
+        of call: Call<Page<Item>>, limit: Int, _ take: (ArraySlice<Item>) throws -> Void
+    ) async throws -> Int {
+        var pages: Listing<Item>.Iterator = items(of: call).makeAsyncIterator()
+        var count: Int = 0
+        while count < limit {
+            let page: ArraySlice<Item> = try await pages.nextPage().prefix(limit - count)
+            if page.isEmpty { break }
+            try take(page)
+            count += page.count
+        }
+        return count
+    }
+}
+
+extension JSONValue {
+    /// The same as `line`, once it is shown. Texts and integers in an object need no encoder of Foundation, which is slow.
+    package var quickLine: String {
+        get throws {
+            guard case .object(let fields) = self else { return try line }
+            var writer: JSONWriter = JSONWriter(capacity: 256)
+            try writer.object { writer in
+                for (key, value) in fields.sorted(by: { $0.key < $1.key }) {
+                    writer.key(named: key)
+                    switch value {
+                    case .string(let text): writer.value(text)
+                    case .integer(let number): writer.value(number)
+                    case .null, .bool, .number, .array, .object: writer.raw(try JSONCoding.encode(value))
+                    }
+                }
+            }
+            return String(decoding: writer.bytes, as: UTF8.self)
+        }
     }
 }
 

@@ -16,6 +16,16 @@ struct OutputTests {
         #expect(table.lines([["c", "x"]]) == ["c      x"], "a later part has no header")
     }
 
+    @Test("a user's line of JSON is the one that Foundation writes")
+    func quickLine() throws {
+        let user: JSONValue = .object([
+            "screenName": .string("a/\"é\\\n\u{8}\u{1B}\u{7F}"), "state": .string("done"), "accountID": .string("5"),
+            "attempt": .integer(2), "later": .array([.null, .number(0.5)]), "reason": .null,
+        ])
+        let (quick, usual): (String, String) = try (user.quickLine, user.line)
+        #expect(quick.shown() == usual.shown())
+    }
+
     @Test("facts have their values in one column")
     func facts() {
         #expect(TextTable.facts([("a", "1"), ("long", "2")]) == "a     1\nlong  2")

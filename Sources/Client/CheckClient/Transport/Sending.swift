@@ -236,13 +236,19 @@ public struct Listing<Item: Decodable & Sendable>: AsyncSequence, Sendable {
 
         /// The next item; asks for the next page when one is used up.
         public mutating func next() async throws -> Item? {
-            while items.isEmpty, !ended {
+            if items.isEmpty { items = try await nextPage()[...] }
+            return items.popFirst()
+        }
+
+        /// The items of the next page that has any, or none at the end. Use either this or ``next()``.
+        package mutating func nextPage() async throws -> [Item] {
+            while !ended {
                 let page = try await client.send(call.asking("cursor", cursor))
-                items = page.items[...]
                 ended = page.nextCursor == nil || page.nextCursor == cursor
                 cursor = page.nextCursor
+                if !page.items.isEmpty { return page.items }
             }
-            return items.popFirst()
+            return []
         }
     }
 }

@@ -52,3 +52,36 @@ extension UserRow: ParsedAnswer {
         self.reason = reason
     }
 }
+
+extension Verbatim: ParsedAnswer where Value: ParsedAnswer {
+    package init?(_ json: ParsedJSON) {
+        guard let value = Value(json), let whole = JSONValue(parsed: json) else { return nil }
+        self.value = value
+        self.json = whole
+    }
+}
+
+extension JSONValue {
+    /// `nil` if it has a number that is no integer, which is left to the decoder.
+    fileprivate init?(parsed json: ParsedJSON) {
+        switch json.kind {
+        case .null: self = .null
+        case .false, .true: self = .bool(json.kind == .true)
+        case .string: self = .string(json.string ?? "")
+        case .number:
+            guard let number = json.number?.integer else { return nil }
+            self = .integer(Int64(number))
+        case .array:
+            let values: [JSONValue] = json.elements.compactMap { JSONValue(parsed: $0) }
+            guard values.count == json.count else { return nil }
+            self = .array(values)
+        case .object:
+            var fields: [String: JSONValue] = Dictionary(minimumCapacity: json.count)
+            for (key, member) in json.members {
+                guard let value = JSONValue(parsed: member) else { return nil }
+                fields[key.text] = value
+            }
+            self = .object(fields)
+        }
+    }
+}

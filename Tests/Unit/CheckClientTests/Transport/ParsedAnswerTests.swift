@@ -45,6 +45,23 @@ struct ParsedAnswerTests {
         #expect(fast.nextCursor == slow.nextCursor)
     }
 
+    @Test("an item keeps the JSON that the decoder would keep")
+    func verbatim() throws {
+        let text: String = #"{"screenName":"a\u00e9","state":"new","attempt":2.0,"later":[{"a":null},true,false,-7]}"#
+        let parsed: ParsedJSON = try JSONDocument(parsing: Array(text.utf8)).root
+        let fast: Verbatim<UserRow> = try #require(Verbatim<UserRow>(parsed))
+        let slow: Verbatim<UserRow> = try JSONCoding.decode(Verbatim<UserRow>.self, from: text.utf8)
+        #expect(fast.value == slow.value)
+        #expect(fast.json == slow.json)
+    }
+
+    @Test("a fraction in an unknown field is left to the decoder")
+    func fraction() throws {
+        let bytes: [UInt8] = Array(#"{"screenName":"a","state":"new","later":0.5}"#.utf8)
+        let item: Verbatim<UserRow> = try JSONCoding.answer(Verbatim<UserRow>.self, from: bytes)
+        #expect(item.json == .object(["screenName": .string("a"), "state": .string("new"), "later": .number(0.5)]))
+    }
+
     @Test(
         "a malformed page is still refused",
         arguments: [
