@@ -145,7 +145,7 @@ package struct TextTable: Sendable {
         let rows = rows.map { $0.map { $0.shown() } }
         for row in rows {
             for (column, cell) in row.enumerated() where column < widths.count {
-                widths[column] = max(widths[column], cell.count)
+                widths[column] = max(widths[column], Self.width(of: cell))
             }
         }
         var lines = headerIsWritten ? [] : [line(header)]
@@ -155,16 +155,24 @@ package struct TextTable: Sendable {
     }
 
     private func line(_ cells: [String]) -> String {
-        var line: String = ""
-        line.reserveCapacity(widths.reduce(0) { $0 + $1 + 2 })
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(widths.reduce(0) { $0 + $1 + 2 })
         var gap: Int = 0
         for (column, cell) in cells.enumerated() {
-            line += String(repeating: " ", count: gap)
-            line += cell
-            gap = 2 + max(0, (column < widths.count ? widths[column] : 0) - cell.count)
+            bytes.append(contentsOf: repeatElement(UInt8(ascii: " "), count: gap))
+            bytes.append(contentsOf: cell.utf8)
+            gap = 2 + max(0, (column < widths.count ? widths[column] : 0) - Self.width(of: cell))
         }
+        var line: String = String(decoding: bytes, as: UTF8.self)
         while line.last == " " { line.removeLast() }
         return line
+    }
+
+    /// The number of characters. In printable ASCII, each byte is one.
+    private static func width(of cell: String) -> Int {
+        var text: String = cell
+        let isPlain: Bool = text.withUTF8 { bytes in bytes.allSatisfy { 0x20 <= $0 && $0 < 0x7F } }
+        return isPlain ? text.utf8.count : text.count
     }
 
     /// A list of names and values, the values in one column.

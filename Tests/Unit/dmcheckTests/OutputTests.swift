@@ -14,6 +14,7 @@ struct OutputTests {
         #expect(
             table.lines([["alice", "done"], ["b", ""]]) == ["NAME   STATE", "alice  done", "b"])
         #expect(table.lines([["c", "x"]]) == ["c      x"], "a later part has no header")
+        #expect(table.lines([["e\u{301}日", "x"]]) == ["e\u{301}日     x"], "characters count, and not bytes")
     }
 
     @Test("a user's line of JSON is the one that Foundation writes")
