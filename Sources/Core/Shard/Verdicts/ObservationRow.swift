@@ -42,7 +42,7 @@ struct ObservationRow: Equatable {
     /// The voters that were quarantined when it was reported. They do not help it to make a verdict.
     var ignored: [ClientID] {
         get { rare?.ignored ?? [] }
-        set { changeRare { $0.ignored = newValue } }
+        set { if !newValue.isEmpty || box.isPresent { changeRare { $0.ignored = newValue } } }
     }
 
     var hasIgnored: Bool { box.isPresent && !ignored.isEmpty }
