@@ -16,7 +16,7 @@ package struct Endpoints: Sendable {
     let clusterGauges: ClusterGauges
     let publicFigures: PublicFiguresCache
     let answerCopies = AnswerCopies()
-    let certificateTexts: CertificateTexts = CertificateTexts()
+    let authorityAnswer: LatestAnswer<AuthorityFacts> = LatestAnswer()
 
     package init(_ environment: HTTPEnvironment) {
         self.environment = environment

@@ -103,7 +103,7 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
         }
         switch route.owner {
         case .callersHome, .lease: return nil
-        case .anyNode, .clientsHome, .shard: return globalConcurrentExecutor
+        case .anyNode, .clientsHome, .shard: return route.isBrief ? nil : globalConcurrentExecutor
         }
     }
 

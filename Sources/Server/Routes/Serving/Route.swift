@@ -38,6 +38,8 @@ package struct Route: Sendable {
     var faultIfMalformed: ClientFault?
     /// Whether a shard with too much work refuses the call.
     var isReport: Bool = false
+    /// Whether it takes less time than a change of threads.
+    var isBrief: Bool = false
     package var owner = RouteOwner.anyNode
     package var timeout = RouteTimeout.usual
     package var perform: @Sendable (Call) async throws -> Answer
@@ -102,6 +104,13 @@ extension Route {
     var withOptionalBody: Route {
         var route: Route = self
         route.isBodyOptional = true
+        return route
+    }
+
+    /// The same route for a handler that answers from memory.
+    var onEventLoop: Route {
+        var route: Route = self
+        route.isBrief = true
         return route
     }
 }
