@@ -39,6 +39,24 @@ struct ResultDetailsTests {
         #expect(exported.map(\.details) == [verdict.details, ResultDetails()])
     }
 
+    @Test("a reader of the next row passes over them, and over an id, a new name and a time")
+    func skipped() throws {
+        var row = ReportedResult(
+            screenName: name("a"), accountID: AccountID("12"), verdict: .dm, checkedAt: shards.now,
+            details: ResultDetails(note: "hello"))
+        row.foundName = .other(name("c"))
+        row.details.flags = ["followingOnly"]
+        (row.details["score"], row.details["language"]) = (.real(0.5), .text("de"))
+        #expect(try report(row)?.accepted == 2)
+        #expect(try shards.user("b")?.verdicts.map(\.verdict) == [.nonDM])
+
+        var writer = ByteWriter()
+        row.details.write(to: &writer)
+        var reader = ByteReader(writer.bytes)
+        try ResultDetails.skip(in: &reader, hasNote: true, hasFields: true)
+        try reader.finish()
+    }
+
     @Test("they share the limit of the note")
     func limit() throws {
         var row = ReportedResult(

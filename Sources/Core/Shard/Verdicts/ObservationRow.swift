@@ -127,17 +127,34 @@ extension ObservationRow {
     {
         var reader = ByteReader(bytes)
         var rows: [Self] = []
-        rows.reserveCapacity(bytes.count / 2)
+        rows.reserveCapacity(min(bytes.count / 2, Limits.rowsPerEntry))
         var position = -1
         while !reader.atEnd {
             position += try 1 + reader.take(Int.self)
             let head = try reader.byte()
-            // Most rows have no further fields.
-            if head < Verdict.listed.rawValue, !isWanted(position) { continue }
-            let row = try Self(position: position, head: head, from: &reader, at: time)
-            if isWanted(position) { rows.append(row) }
+            if isWanted(position) {
+                rows.append(try Self(position: position, head: head, from: &reader, at: time))
+            } else if head >= Verdict.listed.rawValue {
+                // A lower head is the whole row.
+                try skipFields(after: head, in: &reader)
+            }
         }
         return rows
+    }
+
+    /// Passes over a row without building its id and its details, which most rows of Bluesky have.
+    private static func skipFields(after head: UInt8, in reader: inout ByteReader) throws(CodingError) {
+        let more: UInt8 = head.has(Head.hasMore) ? try reader.byte() : 0
+        if more.has(More.hasIgnored) { _ = try reader.take([ClientID].self) }
+        if more.has(More.hasAccount) { try reader.skip(reader.take(Int.self)) }
+        if more.has(More.hasOtherName) { _ = try reader.take(ScreenName.self) }
+        if head.has(Head.hasTime) { _ = try reader.take(Int64.self) }
+        try ResultDetails.skip(in: &reader, hasNote: head.has(Head.hasNote), hasFields: more.has(More.hasFields))
+        if verdictNumber(in: head) == Verdict.listed.rawValue { _ = try reader.take(ListSummary?.self) }
+    }
+
+    private static func verdictNumber(in head: UInt8) -> UInt8 {
+        head & Head.verdict | (head & Head.fourthVerdictBit) >> 3
     }
 
     @inline(__always)
@@ -162,7 +179,7 @@ extension ObservationRow {
     private init(position: Int, head: UInt8, from reader: inout ByteReader, at time: Timestamp) throws(CodingError) {
         let more = head.has(Head.hasMore) ? try reader.byte() : 0
         self.position = position
-        verdict = try Verdict(rawValue: head & Head.verdict | (head & Head.fourthVerdictBit) >> 3).orMalformed()
+        verdict = try Verdict(rawValue: Self.verdictNumber(in: head)).orMalformed()
         followsChecker = head.has(Head.followsChecker)
         (needsSecond, isFinal) = (more.has(More.needsSecond), more.has(More.isFinal))
         if more.has(More.hasIgnored) { ignored = try reader.take() }

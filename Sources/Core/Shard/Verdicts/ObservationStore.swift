@@ -4,13 +4,19 @@ import Values
 /// The observations of the buckets that were read last. Without it, reading a bucket's users one by one would read the
 /// whole bucket for each.
 ///
-/// A bucket is unpacked only when it is asked for again. So a reader that needs more buckets than fit here never
-/// unpacks one that it reads only once.
+/// A bucket is unpacked only for a reader that goes through it in order, or keeps returning to it. A later list has its
+/// accounts in another order, and an unpacked bucket would be dropped before that list needs it again.
 private struct ObservationCache {
     enum Entry {
-        case askedOnce
+        /// The position that was read last, and how many were read one by one.
+        case single(position: Int, said: [Observation], reads: Int)
         case unpacked([Int: [Observation]])
     }
+
+    /// A reader that moves on by so many positions goes through the bucket in order.
+    static let steps: ClosedRange<Int> = 1...3
+    /// So many single reads cost about as much as unpacking.
+    static let singleReads: Int = 8
 
     /// The sum of the versions of the tables that it was read from.
     var version = 0
@@ -57,14 +63,22 @@ final class ObservationStore {
         }
         switch cache.buckets[bucket] {
         case .unpacked(let said): return said[position] ?? []
-        case .askedOnce:
-            let said: [Int: [Observation]] = try readObservations(of: bucket) { _ in true }
-            cache.buckets[bucket] = .unpacked(said)
-            return said[position] ?? []
-        case nil:
-            cache.buckets[bucket] = .askedOnce
-            return try readObservations(of: bucket) { $0 == position }[position] ?? []
+        case .single(let last, let said, let reads):
+            if position == last { return said }
+            if reads < ObservationCache.singleReads, !ObservationCache.steps.contains(position - last) {
+                return try readSingle(position, of: bucket, after: reads)
+            }
+            let all: [Int: [Observation]] = try readObservations(of: bucket) { _ in true }
+            cache.buckets[bucket] = .unpacked(all)
+            return all[position] ?? []
+        case nil: return try readSingle(position, of: bucket, after: 0)
         }
+    }
+
+    private func readSingle(_ position: Int, of bucket: TaskKey, after reads: Int) throws -> [Observation] {
+        let said: [Observation] = try readObservations(of: bucket) { $0 == position }[position] ?? []
+        cache.buckets[bucket] = .single(position: position, said: said, reads: reads + 1)
+        return said
     }
 
     /// Reads the observations of some positions of a bucket, without the cache.

@@ -128,4 +128,15 @@ package struct ResultDetails: Hashable, Sendable {
         guard hasNote || hasFields else { return }
         contents = try Contents(note: reader.take(if: hasNote), fields: reader.take(if: hasFields))
     }
+
+    /// Passes over what ``write(to:)`` has written.
+    package static func skip(in reader: inout ByteReader, hasNote: Bool, hasFields: Bool) throws(CodingError) {
+        if hasNote { try reader.skip(reader.take(Int.self)) }
+        guard hasFields else { return }
+        let count: Int = try reader.take()
+        for _ in 0..<count {
+            try reader.skip(reader.take(Int.self))
+            _ = try reader.take(EventRecord.Value.self)
+        }
+    }
 }

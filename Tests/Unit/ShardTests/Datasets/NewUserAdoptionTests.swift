@@ -105,6 +105,22 @@ struct NewUserAdoptionTests {
         #expect(try requireSameTables(after: world.shards) > 0)
     }
 
+    @Test("rows have the same answers in whichever order they are read")
+    func scatteredRows() throws {
+        let names: [String] = (1...300).map { "user\($0)" }
+        let world = try AccountWorld(names, shards: 1)
+        let id: DatasetID = try world.shards.addDataset(names, under: DatasetChange(questions: [.dm]))
+        try world.work()
+        let numbers: [Int] = (0..<300).map { $0 * 77 % 300 }
+        let scattered: [QueryResult] = try numbers.map { try world.shards.query(.dataset(.chosenRows(id, [$0]))) }
+        let table: [AnsweredRow] = try world.shards.table(id)
+        #expect(table.count { $0.answer?.verdict == .dm } == 300)
+        for (number, found) in zip(numbers, scattered) {
+            let expected: QueryResult = .dataset(.rows(AnsweredPage(rows: [table[number]], next: nil)))
+            #expect(found == expected)
+        }
+    }
+
     @Test("a row is added with five statements and read with fewer than one")
     func statements() throws {
         let world = try AccountWorld((1...1000).map { "user\($0)" }, shards: 1)
