@@ -271,16 +271,22 @@ extension QueryCall {
     /// Up to `count` rows of a dataset, merged from all shards.
     package static func rows(of dataset: DatasetID, from row: Int, count: Int, asOf: Timestamp?) -> Self
     where Answer == AnsweredPage {
-        Self(ofAll: .dataset(.rows(dataset, from: row, count: count, asOf: asOf))) {
-            if case .dataset(.rows(let page)) = $0 { page } else { nil }
-        } sum: { (pages: [AnsweredPage], _) in
-            AnsweredPage(merging: pages)
-        }
+        mergedRows(.rows(dataset, from: row, count: count, asOf: asOf))
     }
 
     /// The rows with these numbers, which are in ascending order, merged from all shards.
     package static func rows(of dataset: DatasetID, numbered numbers: [Int]) -> Self where Answer == AnsweredPage {
-        Self(ofAll: .dataset(.chosenRows(dataset, numbers))) {
+        mergedRows(.chosenRows(dataset, numbers))
+    }
+
+    /// The next rows whose contacts the catalog does not have, merged from all shards.
+    package static func rowsWithWaitingContacts(of dataset: DatasetID, from row: Int) -> Self
+    where Answer == AnsweredPage {
+        mergedRows(.rowsWithWaitingContacts(dataset, from: row))
+    }
+
+    private static func mergedRows(_ query: DatasetQuery) -> Self where Answer == AnsweredPage {
+        Self(ofAll: .dataset(query)) {
             if case .dataset(.rows(let page)) = $0 { page } else { nil }
         } sum: { (pages: [AnsweredPage], _) in
             AnsweredPage(merging: pages)

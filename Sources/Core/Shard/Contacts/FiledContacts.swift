@@ -52,6 +52,14 @@ final class FiledContacts {
         return try Entry(contact: FiledContact(note: note, isMarked: row[2], author: row[3]), account: row[4])
     }
 
+    /// The numbers of the next rows that have a contact, whether or not it was handed over.
+    func rows(of id: DatasetID, from first: Int, limit: Int) throws -> [Int] {
+        try sql.all(
+            "SELECT key FROM filed_contacts WHERE key BETWEEN ? AND ? ORDER BY key LIMIT ?",
+            DatasetTables.key(id, first), DatasetTables.key(id, .max), limit
+        ) { try DatasetTables.row(withKey: $0[0]).number }
+    }
+
     func hasAnyWaiting() throws -> Bool {
         try sql.exists(
             "SELECT 1 FROM filed_contacts INDEXED BY filed_contacts_waiting WHERE key >= 0 AND account IS NULL")

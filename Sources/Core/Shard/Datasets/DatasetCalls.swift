@@ -77,6 +77,9 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
             guard let part = datasets.whole(id) else { return .refused(.unknownDataset) }
             let (rows, next) = try datasets.tables.rows(of: id, numbered: numbers)
             return .dataset(.rows(try answer(to: rows, of: part, next: next, asOf: nil)))
+        case .rowsWithWaitingContacts(let id, let from):
+            guard let part = datasets.whole(id) else { return .refused(.unknownDataset) }
+            return .dataset(.rows(try rowsWithWaitingContacts(of: part, from: from)))
         case .contacts(let query):
             return context.version.includes(.contacts)
                 ? .dataset(.contacts(try contacts.answer(query))) : .refused(.notConfigured)
@@ -99,6 +102,17 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
         var figures = DatasetFigures(accounts: part?.figures ?? AccountFigures(), scheduledAt: part?.scheduledAt)
         figures.accounts.oldestReused = try datasets.figures.oldestReused(in: id)
         return figures
+    }
+
+    /// A contact that was handed over waits again if its row shows another id now, so those rows are read too.
+    private func rowsWithWaitingContacts(of part: DatasetPart, from first: Int) throws -> AnsweredPage {
+        guard part.hasFiledContacts else { return AnsweredPage(rows: [], next: nil) }
+        let limit: Int = Limits.rowsPerEntry
+        let numbers: [Int] = try datasets.filed.rows(of: part.id, from: first, limit: limit + 1)
+        let (rows, next) = try datasets.tables.rows(of: part.id, numbered: Array(numbers.prefix(limit)))
+        var page: AnsweredPage = try answer(to: rows, of: part, next: next ?? numbers.dropFirst(limit).first, asOf: nil)
+        page.rows.removeAll { $0.facts.filed == nil }
+        return page
     }
 
     private func answer(to rows: [DatasetRow], of part: DatasetPart, next: Int?, asOf: Timestamp?) throws

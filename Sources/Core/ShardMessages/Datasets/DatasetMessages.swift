@@ -146,11 +146,13 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
     case reach(ReachQuery)
     /// The shard's rows among these, which are in ascending order. The answer may end early at its size limit.
     case chosenRows(DatasetID, [Int])
+    /// The shard's next rows whose file has given them a contact that the catalog does not have.
+    case rowsWithWaitingContacts(DatasetID, from: Int)
     case contacts(ContactQuery)
 
     private enum Tag: UInt8, CaseTag {
         case named = 1, all = 2, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7, reach = 8
-        case chosenRows = 9, contacts = 10, askedLists = 11
+        case chosenRows = 9, contacts = 10, askedLists = 11, rowsWithWaitingContacts = 12
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -165,6 +167,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .figures(let ids): writer.put(Tag.figures, ids)
         case .reach(let query): writer.put(Tag.reach, query)
         case .chosenRows(let id, let numbers): writer.put(Tag.chosenRows, id, numbers)
+        case .rowsWithWaitingContacts(let id, let from): writer.put(Tag.rowsWithWaitingContacts, id, from)
         case .contacts(let query): writer.put(Tag.contacts, query)
         }
     }
@@ -181,6 +184,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .figures: self = try .figures(reader.take())
         case .reach: self = try .reach(reader.take())
         case .chosenRows: self = try .chosenRows(reader.take(), reader.take())
+        case .rowsWithWaitingContacts: self = try .rowsWithWaitingContacts(reader.take(), from: reader.take())
         case .contacts: self = try .contacts(reader.take())
         }
     }
@@ -192,6 +196,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         // A backup lists the datasets.
         case .all: .belowFloor(since: StateVersion.datasets)
         case .named, .progress, .rows, .figures, .reach, .chosenRows: Needs()
+        case .rowsWithWaitingContacts: Needs(version: StateVersion.safeDefaults)
         case .contacts(let query): query.needs
         }
     }

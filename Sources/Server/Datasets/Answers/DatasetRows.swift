@@ -58,6 +58,17 @@ package struct DatasetRows: Sendable {
         return rows
     }
 
+    /// The next rows that have ``AnswerRow/filed``; `nil` after the last. Their ids are not judged.
+    ///
+    /// - Parameter version: the state version in force. During an upgrade, all rows must be read to find them.
+    mutating func nextWithWaitingContacts(version: UInt32) async throws -> [Row]? {
+        guard version >= StateVersion.safeDefaults else { return try await nextPage()?.filter { $0.row.filed != nil } }
+        guard let first = position else { return nil }
+        let page: AnsweredPage = try await access.run(QueryCall.rowsWithWaitingContacts(of: record.id, from: first))
+        position = page.next
+        return try await complete(page.rows)
+    }
+
     private mutating func nextPage(patiently: Bool = true) async throws -> [Row]? {
         guard let first = position else { return nil }
         let page: AnsweredPage = try await access.run(

@@ -25,7 +25,10 @@ enum ContactSample {
             .marks(before: Int(UInt32.max), limit: 2), .changes(after: 4), .tallies([DatasetSample.id]),
             .standings(of: [candidate], in: [DatasetSample.id]),
         ]
-        return queries.map { .contacts($0) } + [.chosenRows(DatasetSample.id, [0, 1 << 31])]
+        let rows: [DatasetQuery] = [
+            .chosenRows(DatasetSample.id, [0, 1 << 31]), .rowsWithWaitingContacts(DatasetSample.id, from: 7),
+        ]
+        return queries.map { .contacts($0) } + rows
     }
 
     static var results: [DatasetResult] {

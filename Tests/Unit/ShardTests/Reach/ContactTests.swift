@@ -123,6 +123,33 @@ struct ContactTests {
         try world.shards.expectEqualReplicas { true }
     }
 
+    @Test("the rows with waiting contacts are found without reading the others")
+    func rowsWithWaitingContacts() throws {
+        let world = try ReachWorld([:], shards: 1)
+        let waiting: [Int] = Array(0..<Limits.rowsPerEntry + 20)
+        // The last row with a contact has an id, so the catalog takes it.
+        let cells: [String] =
+            waiting.map { "user\($0).example" } + ["amy.example=did:plc:amy"] + (0..<50).map { "other\($0).example" }
+        let filed: [Int: FiledContact] = Dictionary(uniqueKeysWithValues: (0...waiting.count).map { ($0, Self.filed) })
+        try world.add(from: nil, cells: cells, filed: filed)
+        var pages: [[AnsweredRow]] = []
+        var next: Int? = 0
+        while let first = next {
+            let result: QueryResult = try world.shards.query(.dataset(.rowsWithWaitingContacts(world.id, from: first)))
+            guard case .dataset(.rows(let page)) = result else { throw CheckRefusal.unknownDataset }
+            pages.append(page.rows)
+            next = page.next
+        }
+        let expected: [AnsweredRow] = try world.shards.table(world.id).filter { $0.facts.filed != nil }
+        #expect(expected.map(\.number) == waiting)
+        #expect(pages.flatMap(\.self) == expected)
+        #expect(pages.count == 2)
+
+        let before: UInt64 = world.shards[1].statements
+        _ = try world.shards.query(.dataset(.rowsWithWaitingContacts(world.id, from: waiting.count + 1)))
+        #expect(world.shards[1].statements - before < 10)
+    }
+
     @Test("a file that brings a deleted account back also brings its mark")
     func returning() throws {
         let world = try world()
