@@ -11,8 +11,6 @@ struct Run {
     let group: any EventLoopGroup
     let note: @Sendable (String) -> Void
     var figures: [Figure] = []
-    /// Whether its nodes ask for invites and make spot checks. Otherwise they are playgrounds.
-    var hasDefaults: Bool = false
 
     mutating func measure(redis: String?, quick: Bool) async throws {
         let sqliteRate = quick ? nil : try baseline()
@@ -85,8 +83,7 @@ struct Run {
 
     /// Starts a node and waits until it is ready.
     func start(_ node: NodeProcess, _ options: [String] = [], command: [String]? = nil) async throws {
-        let usual: [String] = hasDefaults ? ["env", "-u", "DMCHECK_PLAYGROUND", program] : [program]
-        try node.launch(options, command: command ?? usual)
+        try node.launch(options, command: command ?? [program])
         try await node.wait(until: "ready", within: .seconds(Limits.readySeconds), every: .milliseconds(5)) {
             guard FileManager.default.fileExists(atPath: node.authority), let connection = try? await connect(node)
             else { return false }
