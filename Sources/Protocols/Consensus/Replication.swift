@@ -51,7 +51,6 @@ extension RaftGroup {
         var shared = Batch()
         let own = leader.position(of: id)
         for position in leader.progress.indices where position != own {
-            if holdEntries(for: position) { continue }
             replicate(to: position, &shared)
         }
     }
@@ -81,14 +80,12 @@ extension RaftGroup {
         }
     }
 
-    /// Whether a new commit index is worth an append of its own.
+    /// Whether a new commit index is worth an append of its own. The start of a term and the changes of the configuration
+    /// never wait, because elections depend on them.
     private func needsCommitAtOnce(_ follower: Progress) -> Bool {
         guard follower.sentCommit < min(commit, follower.next.previous) else { return false }
-        return settings.sendsCommitAtOnce || electionsDepend(on: follower)
+        return settings.sendsCommitAtOnce || follower.sentCommit < leader.seal || isChanging
     }
-
-    /// Whether the follower still has to learn of the start of the term, or of a change of the configuration. Those never wait.
-    func electionsDepend(on follower: Progress) -> Bool { follower.sentCommit < leader.seal || isChanging }
 
     /// A cached slice of the log, shared by followers with the same next index.
     private struct Batch {
@@ -227,7 +224,6 @@ extension RaftGroup {
         commit = min(replicated, log.last)
         releaseEarlyReads()
         if let transfer = state.transfer { finishTransferIfCaughtUp(transfer.to) }
-        chooseSpareVoters()
     }
 }
 

@@ -1,12 +1,49 @@
 import Consensus
 import Testing
 
+/// Three replicas whose disks and links have no delay.
+private struct Trio {
+    var groups: [RaftGroup]
+    var committed: [[Entry]] = [[], [], []]
+    var reads: [ReadState] = []
+    var now = Duration.zero
+
+    init(
+        _ configuration: Configuration = Configuration(voters: (1...3).map { ReplicaID($0) }),
+        settings: Settings = Settings()
+    ) {
+        groups = (1...3).map {
+            RaftGroup(
+                id: ReplicaID($0), settings: settings, restored: .founding(configuration), seed: $0, now: .zero)
+        }
+    }
+
+    mutating func settle() {
+        var isBusy = true
+        while isBusy {
+            isBusy = false
+            for position in groups.indices {
+                while let ready = groups[position].takeReady() {
+                    isBusy = true
+                    if let persist = ready.persist { groups[position].persisted(persist.id, now: now) }
+                    committed[position] += ready.committed
+                    reads += ready.reads
+                    if let last = ready.committed.last { groups[position].applied(through: last.index, now: now) }
+                    for message in ready.messages {
+                        groups[Int(message.to.rawValue) - 1].receive(message, now: now)
+                    }
+                }
+            }
+        }
+    }
+}
+
 @Suite("A group of three voters")
 struct ThreeVoterTests {
-    private func trioWithLateCommits() -> InstantGroup {
+    private func trioWithLateCommits() -> Trio {
         var settings = Settings()
         settings.sendsCommitAtOnce = false
-        var trio = InstantGroup(settings: settings)
+        var trio = Trio(settings: settings)
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         return trio
@@ -41,7 +78,7 @@ struct ThreeVoterTests {
 
     @Test("a voter that has lost acknowledged entries reports it and stops taking part")
     func forgets() throws {
-        var trio = InstantGroup()
+        var trio = Trio()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         for number in 1...5 { _ = try trio.groups[0].propose([UInt8(number)], now: .zero) }
@@ -63,7 +100,7 @@ struct ThreeVoterTests {
     func leaderForgets() throws {
         let (founder, others) = (ReplicaID(1), [ReplicaID(2), ReplicaID(3)])
         let founding = Configuration(voters: [founder], learners: others)
-        var trio = InstantGroup(founding)
+        var trio = Trio(founding)
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         for _ in 1...3 {
@@ -89,7 +126,7 @@ struct ThreeVoterTests {
 
     @Test("a follower says so if it has committed another entry than its leader has", arguments: [1, 2] as [UInt64])
     func diverges(index: UInt64) throws {
-        var trio = InstantGroup()
+        var trio = Trio()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         try #require(trio.groups[2].commit == LogIndex(1))
@@ -103,7 +140,7 @@ struct ThreeVoterTests {
 
     @Test("a leader does not stop for an acknowledgement from outside its group")
     func acknowledgementOfNonMember() {
-        var trio = InstantGroup()
+        var trio = Trio()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         let body = Message.Body.appendAccepted(through: LogIndex(100))
@@ -114,7 +151,7 @@ struct ThreeVoterTests {
 
     @Test("elects, replicates, reads and hands over")
     func life() throws {
-        var trio = InstantGroup()
+        var trio = Trio()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         #expect(trio.groups[0].isLeader)
@@ -138,7 +175,7 @@ struct ThreeVoterTests {
 
     @Test("replaces voters in one joint change, and the leader that leaves is succeeded at once")
     func replaces() throws {
-        var trio = InstantGroup()
+        var trio = Trio()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         let joiner = RaftGroup(
