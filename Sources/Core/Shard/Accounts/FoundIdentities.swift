@@ -50,6 +50,8 @@ struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObserv
             if let old = user.account, case let finder = try lastLease(finding: old, for: user),
                 try !nameObservations.isConfirmed(old, of: user, shownAfter: finder)
             {
+                // No result holds an id that a list gave and a check by id only confirmed. An undo needs it back.
+                if finder == 0, context.version.includes(.safeDefaults) { user.past.withdrawnID = old }
                 try withdrawID(of: &user, shownAfter: finder)
             }
             if user.account == nil, let id = try nameObservations.foundID(of: user) ?? confirmedID(of: user) {
