@@ -12,7 +12,8 @@ struct CrawlSteeringTests {
         .longComputation)
     func I25_I26_model() throws {
         var stops = 0
-        try Seeds.each(24, from: 1, failedOnce: [33, 72, 137, 139, 149, 201, 253, 331, 3_523_093_597]) { seed in
+        try Seeds.each(24, from: 1, failedOnce: [33, 72, 137, 139, 149, 201, 253, 331, 3_523_093_597, 3_523_093_605]) {
+            seed in
             let model = try SteeredCrawl(seed: seed)
             try model.run()
             stops += model.stopsWithWaitingTasks
