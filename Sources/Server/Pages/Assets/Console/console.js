@@ -45,6 +45,6 @@ document.addEventListener("refreshed", enableParts);
 for (const link of document.querySelectorAll("nav a")) if (link.getAttribute("href") === location.pathname) link.ariaCurrent = "page";
 enableButtons();
 // People press the excepted ones several times on purpose.
-ignoreSecondClicks("button:not(#earlier, #later, #zoom-in, #zoom-out, th button), input[data-id]");
+ignoreSecondClicks("button:not(#earlier, #later, #zoom-in, #zoom-out, th button), input[data-id], #rows a");
 guardAgainstSpaceBar();
 if (document.querySelector("[data-live]")) keepUpToDate();
