@@ -179,13 +179,27 @@ extension Command: CodedByProxy {
     package init(proxy: CommandEnvelope) { self = proxy.command }
 }
 
+extension CommandEnvelope {
+    /// Whether an encoded entry is one of those that every lease causes. It does not decode the command.
+    package static func isStepOfLease(_ entry: [UInt8]) -> Bool {
+        var reader = ByteReader(entry)
+        guard let tag = try? reader.choice(CommandField.Tag.self).tag else { return false }
+        switch tag {
+        case .reserve, .ask, .grant, .granted, .renew, .report, .inbox, .inboxes, .outboxDelivered, .outboxesDelivered,
+            .keepSources:
+            return true
+        default: return false
+        }
+    }
+}
+
 /// The field of an entry that holds the command. Numbers below 10 belong to the envelope.
 private struct CommandField: Numbered {
     let command: Command
 
     init(_ command: Command) { self.command = command }
 
-    private enum Tag: UInt8, CaseTag {
+    enum Tag: UInt8, CaseTag {
         case configure = 10, digest = 11, jobStep = 12, purge = 13, inbox = 14, outboxDelivered = 15, register = 20
         case reserve = 21, ask = 22, granted = 23, exhausted = 24, fault = 25, touch = 26, beginUnregister = 27
         case slotCancelled = 28, finishUnregister = 29, quarantine = 30, reinstate = 31, keepSources = 32

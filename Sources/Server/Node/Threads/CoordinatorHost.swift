@@ -174,8 +174,8 @@ package actor CoordinatorHost: CallPerforming {
             case .persist(let ticket, let write): writes.append(.write(ticket, write))
             case .compact(let group, let index, let configuration):
                 writes.append(.compact(group, through: index, configuration))
-            case .apply(let shard, let entries) where mayWait(entries, of: shard):
-                appliers[shard]?.putDeferred(.apply(entries), timedBy: loop)
+            case .apply(let shard, let entries) where leaders.withLock({ $0.hasRemoteLeader(shard) }):
+                appliers[shard]?.putDeferred(entries, timedBy: loop)
             case .apply(let shard, let entries): appliers[shard]?.put(.apply(entries))
             case .query(let id, let shard, let query, let moment):
                 if let applier = appliers[shard] {
@@ -184,7 +184,7 @@ package actor CoordinatorHost: CallPerforming {
                     post(.answered(id, nil))
                 }
             case .reply(let id, let answer): waiting.removeValue(forKey: id)?.resume(returning: answer)
-            case .leadersChanged(let table): leaders.withLock { $0 = table }
+            case .leadersChanged(let table): publish(table)
             case .settingsChanged(let settings): observer.settingsChanged(settings)
             case .alarm(let alarm):
                 observer.raise(alarm)
@@ -219,10 +219,10 @@ package actor CoordinatorHost: CallPerforming {
         log.put(writes)
     }
 
-    /// Whether applying these entries may be delayed for batching. A follower's commands may. Raft's own entries may
-    /// not, because elections depend on them.
-    private func mayWait(_ entries: [CommittedEntry], of shard: ShardID) -> Bool {
-        leaders.withLock { $0.hasRemoteLeader(shard) } && entries.allSatisfy { $0.command != nil }
+    /// A shard without a remote leader may soon be led here, so its deferred entries are applied during the election.
+    private func publish(_ table: LeaderTable) {
+        leaders.withLock { $0 = table }
+        for (shard, applier) in appliers where !table.hasRemoteLeader(shard) { applier.applyDeferred() }
     }
 
     /// Deletes a snapshot on another thread, because freeing a large file can take seconds.

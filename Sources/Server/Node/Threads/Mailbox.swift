@@ -35,14 +35,6 @@ package final class Mailbox<Message: Sendable>: Sendable {
         }
     }
 
-    /// Adds a message that may wait; `true` when the caller must wake the consumer later. The next `put` wakes it at once.
-    func putDeferred(_ message: Message) -> Bool {
-        state.withLock { state in
-            state.messages.append(message)
-            return !state.awake && state.messages.count == 1
-        }
-    }
-
     /// Takes all messages. An empty result marks the consumer as idle.
     package func takeAll() -> [Message] {
         state.withLock { state in

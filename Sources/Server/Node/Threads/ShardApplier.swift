@@ -8,6 +8,7 @@ import Routes
 import Shard
 import ShardMessages
 import ShardStore
+import Synchronization
 import Values
 
 /// Runs the state machine of one shard. It applies entries in order and answers queries between them.
@@ -33,8 +34,11 @@ actor ShardApplier {
     static let commitEvery = 512
     /// Entries after which the file is checkpointed out of turn. Replaying them takes less than half a second.
     static let checkpointEvery = 8000
-    /// The longest delay of a follower's job.
-    private static let roundNanoseconds: UInt64 = 20_000_000
+    /// How long a follower's entries wait at most. All shards share the short round, so their thread wakes up once for
+    /// many entries.
+    private static let roundNanoseconds: (short: UInt64, long: UInt64) = (20_000_000, 200_000_000)
+    /// The shards end their long rounds at so many different moments. Together they would hold up a leader on their thread.
+    private static let phases: UInt64 = 16
 
     /// How often and for how long a backup checks whether an erasure has ended.
     private static let erasurePolls: (count: Int, pause: Duration) = (6000, .milliseconds(50))
@@ -45,6 +49,7 @@ actor ShardApplier {
     private let cluster: String
     private var generation: UInt64 = 0
     private nonisolated let mailbox = Mailbox<Job>()
+    private nonisolated let backlog: Mutex<Backlog<CommittedEntry>> = Mutex(Backlog())
     private nonisolated let loop: any EventLoop
     private let observer: RuntimeObserver
     private let crashPoints: CrashPoints
@@ -132,17 +137,39 @@ actor ShardApplier {
     /// From now on results go to `post`.
     func connect(_ post: @escaping @Sendable (Input) -> Void) { self.post = post }
 
-    /// Queues a job. Jobs run in order.
+    /// Queues a job. Jobs run in order, and after all entries that were deferred before them.
     nonisolated func put(_ job: Job) {
+        applyDeferred()
         if mailbox.put(job) { scheduleWork() }
     }
 
-    /// Queues a follower's job, which no request waits for. All shards run such jobs at the same moment, so their thread
-    /// wakes up once for many entries.
-    nonisolated func putDeferred(_ job: Job, timedBy timer: any EventLoop) {
-        guard mailbox.putDeferred(job) else { return }
-        let round = NIODeadline.now().uptimeNanoseconds / Self.roundNanoseconds + 1
-        timer.scheduleTask(deadline: .uptimeNanoseconds(round * Self.roundNanoseconds)) { self.scheduleWork() }
+    /// Gathers a follower's entries, which no request waits for.
+    nonisolated func putDeferred(_ entries: [CommittedEntry], timedBy timer: any EventLoop) {
+        let bytes: Int = entries.reduce(0) { $0 + ($1.command?.count ?? 0) }
+        let latest: Backlog<CommittedEntry>.Turn = entries.map(Self.latestTurn).min() ?? .now
+        guard let turn = backlog.withLock({ $0.add(entries, bytes: bytes, until: latest) }) else { return }
+        guard turn != .now else { return applyDeferred() }
+        let round: UInt64 = turn == .longRound ? Self.roundNanoseconds.long : Self.roundNanoseconds.short
+        let phase: UInt64 = turn == .longRound ? UInt64(shard.index) % Self.phases * (round / Self.phases) : 0
+        let end: UInt64 = ((NIODeadline.now().uptimeNanoseconds + phase) / round + 1) * round - phase
+        timer.scheduleTask(deadline: .uptimeNanoseconds(end)) { self.applyDeferred() }
+    }
+
+    /// Elections depend on Raft's own entries. The steps of leases are many, and each is quickly applied. Another command may
+    /// take long, or an operator may wait for it on every replica, as for a digest.
+    private static func latestTurn(for entry: CommittedEntry) -> Backlog<CommittedEntry>.Turn {
+        guard let command = entry.command else { return .now }
+        return CommandEnvelope.isStepOfLease(command) ? .longRound : .shortRound
+    }
+
+    /// Queues the deferred entries as one job.
+    nonisolated func applyDeferred() {
+        // The lock is held until they are queued, so that no other thread queues later entries first.
+        let mustWake: Bool = backlog.withLock { waiting in
+            let entries: [CommittedEntry] = waiting.take()
+            return !entries.isEmpty && mailbox.put(.apply(entries))
+        }
+        if mustWake { scheduleWork() }
     }
 
     /// Jobs that arrive during a turn wait for the next one. Otherwise a busy shard would keep the others of its thread
@@ -325,6 +352,7 @@ actor ShardApplier {
 
     /// Checkpoints and closes the file at a clean stop.
     func close() {
+        applyDeferred()
         while mailbox.takeTurn(run) {}
         // Abandon a snapshot or digest in progress.
         digest?.cancel()
