@@ -276,8 +276,13 @@ package enum Limits {
     static func raftSettings(for group: GroupKey) -> Consensus.Settings {
         var settings = Consensus.Settings(heartbeatInterval: heartbeatInterval)
         settings.sendsCommitAtOnce = group == .registry
+        settings.sparing = group == .registry ? nil : sparing
         return settings
     }
+    /// What a shard's leader holds back for a spare voter. That voter stays well within `transferLag`, and a large entry
+    /// goes out at once. The patience is above a usual commit under load, and is rounded up to `proposalGrid`.
+    private static let sparing: Consensus.Settings.Sparing = Consensus.Settings.Sparing(
+        entries: Int(transferLag) / 2, bytes: 64 * 1024, patience: .milliseconds(20))
     /// The interval of announcements. New work is known on all nodes within a second.
     static let announcementInterval = Duration.milliseconds(900)
     /// A disk has stalled if one job stays first in its queue for this many announcement intervals: about 11 seconds. Any

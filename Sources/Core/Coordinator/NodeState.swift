@@ -172,6 +172,7 @@ struct NodeState: ClusterFacts, Sendable {
             let leads = groups[key].isEstablishedLeader
             groups[key].withReplica { $0.tick(isEstablishedLeader: leads, in: &agenda) }
         case .proposals(let key): groups[key].withReplica { $0.proposeNow(in: &agenda) }
+        case .heldEntries(let key): groups[key].withReplica { $0.releaseOverdueEntries(in: &agenda) }
         case .request(let request):
             guard let id = requests.operation(of: request) else { return }
             requests.reply(.failure(.timeout(operations[id]?.delivery ?? .unknown)), from: id, in: &agenda)

@@ -23,10 +23,11 @@ extension RaftGroup {
     }
 
     /// Reports that the connection to `replica` broke. If that is the leader, this replica forgets it and grants
-    /// pre-votes again. The next message from a healthy leader undoes this.
+    /// pre-votes again. The next message from a healthy leader undoes this. A leader stops relying on its prompt voters.
     ///
     /// - Returns: whether `replica` was the leader.
     package mutating func lostContact(with replica: ReplicaID) -> Bool {
+        stopSparing()
         guard case .follower(var follower) = role, follower.leader == replica else { return false }
         follower.leader = nil
         role = .follower(follower)
@@ -69,14 +70,14 @@ extension RaftGroup {
         _ request: Message.VoteRequest, from candidate: ReplicaID, term proposed: Term, now: Duration
     ) {
         adoptCommit(request.commit)
-        let grants =
-            proposed > term && !hasActiveLeader(now: now)
-            && rules.isUpToDate(candidate: request.last, voter: log.lastMark)
+        let isUpToDate: Bool = rules.isUpToDate(candidate: request.last, voter: log.lastMark)
+        let grants = proposed > term && !hasActiveLeader(now: now) && isUpToDate
         let message = Message(
             from: id, to: candidate, term: grants ? proposed : term, body: .preVote(granted: grants, commit: commitMark)
         )
         send(message, after: .open)
         if grants { yieldPreVote(to: candidate, request) }
+        if proposed > term, !isUpToDate { campaignSoon(insteadOf: candidate, now: now) }
     }
 
     /// Whether this replica is the leader or has recently heard from one.

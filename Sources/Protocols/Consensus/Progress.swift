@@ -20,6 +20,8 @@ package struct Progress: Sendable {
     /// `match` at the last heartbeat answer, to detect lost appends.
     var matchAtHeartbeat = LogIndex.zero
     var catchUp: CatchUp
+    /// Whether the last commit did not need this voter, so that its entries may be held back.
+    var isSpare: Bool = false
 
     package init(id: ReplicaID, lists: Lists, next: LogIndex, now: Duration) {
         self.id = id

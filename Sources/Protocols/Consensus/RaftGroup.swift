@@ -12,6 +12,8 @@ package struct RaftGroup: Sendable {
     package let id: ReplicaID
     /// Timeouts and flow control limits.
     package let settings: Settings
+    /// While this is `false`, no voter becomes spare, whatever ``Settings/sparing`` says.
+    package var maySpare: Bool = true
 
     package internal(set) var term: Term
     package internal(set) var vote: ReplicaID?
@@ -228,6 +230,7 @@ extension RaftGroup {
             becomeFollower(term: term, leader: nil, now: now)
             return
         }
+        stopSparing()
         sendHeartbeats()
     }
 

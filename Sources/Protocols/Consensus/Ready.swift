@@ -70,6 +70,8 @@ extension RaftGroup {
     /// log itself. A follower that still needs these entries gets a snapshot.
     package mutating func compact(through index: LogIndex) {
         guard installing == nil else { return }
+        // A spare voter must not need a snapshot for entries that were held back.
+        stopSparing()
         log.compact(through: min(index, applied, log.durable))
         let base = log.base.index
         formerConfigurations.removeAll { $0.replacedAt <= base }

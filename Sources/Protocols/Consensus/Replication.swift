@@ -51,6 +51,7 @@ extension RaftGroup {
         var shared = Batch()
         let own = leader.position(of: id)
         for position in leader.progress.indices where position != own {
+            if holdEntries(for: position) { continue }
             replicate(to: position, &shared)
         }
     }
@@ -80,12 +81,14 @@ extension RaftGroup {
         }
     }
 
-    /// Whether a new commit index is worth an append of its own. The start of a term and the changes of the configuration
-    /// never wait, because elections depend on them.
+    /// Whether a new commit index is worth an append of its own.
     private func needsCommitAtOnce(_ follower: Progress) -> Bool {
         guard follower.sentCommit < min(commit, follower.next.previous) else { return false }
-        return settings.sendsCommitAtOnce || follower.sentCommit < leader.seal || isChanging
+        return settings.sendsCommitAtOnce || electionsDepend(on: follower)
     }
+
+    /// Whether the follower still has to learn of the start of the term, or of a change of the configuration. Those never wait.
+    func electionsDepend(on follower: Progress) -> Bool { follower.sentCommit < leader.seal || isChanging }
 
     /// A cached slice of the log, shared by followers with the same next index.
     private struct Batch {
@@ -224,6 +227,7 @@ extension RaftGroup {
         commit = min(replicated, log.last)
         releaseEarlyReads()
         if let transfer = state.transfer { finishTransferIfCaughtUp(transfer.to) }
+        chooseSpareVoters()
     }
 }
 

@@ -40,6 +40,8 @@ package struct Leader: Sendable {
     /// Whether a configuration was applied and its seal is still to be appended.
     var needsSeal = false
     var heartbeatDue: Duration
+    /// When the entries that are held for spare voters are sent, unless something is committed before.
+    var holdDeadline: Duration?
     var transfer: Transfer?
     /// The size of the entries of this term that are not applied yet.
     var unappliedBytes = 0

@@ -24,6 +24,8 @@ package struct Settings: Hashable, Sendable {
     /// Whether followers are told at once that a command is committed. Otherwise the next append or heartbeat tells them,
     /// which saves nearly half of the appends.
     package var sendsCommitAtOnce: Bool = true
+    /// If set, the voters that a commit does not need get entries with the next heartbeat, instead of at once.
+    package var sparing: Sparing?
 
     /// The defaults suit replicas in one region. An fsync or a pause can take hundreds of milliseconds, so the election
     /// timeout is a second, or six heartbeats. An append holds two of the largest commands. What is in flight takes

@@ -1,49 +1,12 @@
 import Consensus
 import Testing
 
-/// Three replicas whose disks and links have no delay.
-private struct Trio {
-    var groups: [RaftGroup]
-    var committed: [[Entry]] = [[], [], []]
-    var reads: [ReadState] = []
-    var now = Duration.zero
-
-    init(
-        _ configuration: Configuration = Configuration(voters: (1...3).map { ReplicaID($0) }),
-        settings: Settings = Settings()
-    ) {
-        groups = (1...3).map {
-            RaftGroup(
-                id: ReplicaID($0), settings: settings, restored: .founding(configuration), seed: $0, now: .zero)
-        }
-    }
-
-    mutating func settle() {
-        var isBusy = true
-        while isBusy {
-            isBusy = false
-            for position in groups.indices {
-                while let ready = groups[position].takeReady() {
-                    isBusy = true
-                    if let persist = ready.persist { groups[position].persisted(persist.id, now: now) }
-                    committed[position] += ready.committed
-                    reads += ready.reads
-                    if let last = ready.committed.last { groups[position].applied(through: last.index, now: now) }
-                    for message in ready.messages {
-                        groups[Int(message.to.rawValue) - 1].receive(message, now: now)
-                    }
-                }
-            }
-        }
-    }
-}
-
 @Suite("A group of three voters")
 struct ThreeVoterTests {
-    private func trioWithLateCommits() -> Trio {
+    private func trioWithLateCommits() -> InstantGroup {
         var settings = Settings()
         settings.sendsCommitAtOnce = false
-        var trio = Trio(settings: settings)
+        var trio = InstantGroup(settings: settings)
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         return trio
@@ -78,7 +41,7 @@ struct ThreeVoterTests {
 
     @Test("a voter that has lost acknowledged entries reports it and stops taking part")
     func forgets() throws {
-        var trio = Trio()
+        var trio = InstantGroup()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         for number in 1...5 { _ = try trio.groups[0].propose([UInt8(number)], now: .zero) }
@@ -100,7 +63,7 @@ struct ThreeVoterTests {
     func leaderForgets() throws {
         let (founder, others) = (ReplicaID(1), [ReplicaID(2), ReplicaID(3)])
         let founding = Configuration(voters: [founder], learners: others)
-        var trio = Trio(founding)
+        var trio = InstantGroup(founding)
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         for _ in 1...3 {
@@ -126,7 +89,7 @@ struct ThreeVoterTests {
 
     @Test("a follower says so if it has committed another entry than its leader has", arguments: [1, 2] as [UInt64])
     func diverges(index: UInt64) throws {
-        var trio = Trio()
+        var trio = InstantGroup()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         try #require(trio.groups[2].commit == LogIndex(1))
@@ -140,7 +103,7 @@ struct ThreeVoterTests {
 
     @Test("a leader does not stop for an acknowledgement from outside its group")
     func acknowledgementOfNonMember() {
-        var trio = Trio()
+        var trio = InstantGroup()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         let body = Message.Body.appendAccepted(through: LogIndex(100))
@@ -151,7 +114,7 @@ struct ThreeVoterTests {
 
     @Test("elects, replicates, reads and hands over")
     func life() throws {
-        var trio = Trio()
+        var trio = InstantGroup()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         #expect(trio.groups[0].isLeader)
@@ -175,7 +138,7 @@ struct ThreeVoterTests {
 
     @Test("replaces voters in one joint change, and the leader that leaves is succeeded at once")
     func replaces() throws {
-        var trio = Trio()
+        var trio = InstantGroup()
         trio.groups[0].campaign(now: .zero)
         trio.settle()
         let joiner = RaftGroup(

@@ -118,6 +118,13 @@ extension NodeState {
         haveAppliersAdvanced = haveAppliersAdvanced.map { _ in false }
     }
 
+    /// A node with a skewed clock or a stalled disk campaigns late. While there is one, all voters get entries at once, so
+    /// that it is not the only one that could succeed this node. Runs once in each ``Limits/announcementInterval``.
+    mutating func watchSparing() {
+        let hasPoorLeader: Bool = peers.nodes.contains { agenda.clocks.isSkewed($0) || requests.load.isStalled($0) }
+        for key in groups.keys { groups[key].withReplica { $0.raft.maySpare = !hasPoorLeader } }
+    }
+
     mutating func noteProgress(ofApplierOf shard: ShardID) {
         haveAppliersAdvanced[applierThread(of: .shard(shard))] = true
     }

@@ -63,6 +63,8 @@ struct Replica: Sendable {
     private var timer: EarliestTimer = EarliestTimer()
     /// Ends the batching delay of background commands.
     private var proposalTimer: EarliestTimer = EarliestTimer()
+    /// Ends a leader's patience with its prompt voters.
+    private var holdTimer: EarliestTimer = EarliestTimer()
 
     init(_ id: ReplicaID, of key: GroupKey, restored: Restored, seed: UInt64, now: Duration, rules: any RaftRules) {
         self.key = key
@@ -268,10 +270,23 @@ struct Replica: Sendable {
     /// Sets the group's timer unless an earlier one is set. A follower's deadline moves with every heartbeat, so it is
     /// cheaper to let the timer fire early and set it again.
     mutating func setTimer(in agenda: inout Agenda) {
+        setHoldTimer(in: &agenda)
         guard var due = nextTick(in: agenda) else { return }
         // Align the timers of all leaders on this node, so that their heartbeats share a message.
         if raft.isLeader { due = due.rounded(upTo: Limits.heartbeatGrid) }
         timer.set(.group(key), at: due, in: &agenda)
+    }
+
+    /// It shares its moments with the timers of background commands, which a busy node has anyway.
+    private mutating func setHoldTimer(in agenda: inout Agenda) {
+        guard let due = raft.holdDeadline else { return }
+        holdTimer.set(.heldEntries(key), at: due.rounded(upTo: Limits.proposalGrid), in: &agenda)
+    }
+
+    mutating func releaseOverdueEntries(in agenda: inout Agenda) {
+        guard holdTimer.fire(at: agenda.now.monotonic) else { return }
+        if raft.releaseOverdueEntries(now: agenda.now.monotonic) { touch(in: &agenda) }
+        setHoldTimer(in: &agenda)
     }
 
     mutating func receive(_ message: Consensus.Message, in agenda: inout Agenda) {

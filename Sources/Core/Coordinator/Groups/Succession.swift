@@ -27,6 +27,12 @@ extension Replica {
         touch(in: &agenda)
     }
 
+    /// Handles a broken link to another replica. A follower may have lost its leader, and a leader its prompt voter.
+    mutating func loseContact(with other: ReplicaID, in agenda: inout Agenda) {
+        if raft.lostContact(with: other) { planSuccession(in: &agenda) }
+        if raft.isLeader { touch(in: &agenda) }
+    }
+
     /// Schedules a campaign. Voters use different delays to avoid a split vote.
     mutating func planSuccession(in agenda: inout Agenda) {
         guard !raft.isLeader else { return }

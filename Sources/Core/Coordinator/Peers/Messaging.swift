@@ -70,10 +70,8 @@ extension NodeState {
         abandonCalls(at: node)
         snapshots.abandon(to: node, groups: &groups, in: &agenda)
         for key in groups.keys {
-            guard let replica = registry.replica(of: key, on: node),
-                groups[key].withReplica({ $0.raft.lostContact(with: replica) }) == true
-            else { continue }
-            groups[key].withReplica { $0.planSuccession(in: &agenda) }
+            guard let replica = registry.replica(of: key, on: node) else { continue }
+            groups[key].withReplica { $0.loseContact(with: replica, in: &agenda) }
         }
     }
 
@@ -86,6 +84,7 @@ extension NodeState {
         watchEra()
         catchUpWithClock()
         watchDisk()
+        watchSparing()
         watchCatchUps()
         watchLoad()
         watchCommits()

@@ -9,6 +9,8 @@ enum TimedWork: Sendable {
     case group(GroupKey)
     /// Propose the group's commands that have waited for others.
     case proposals(GroupKey)
+    /// Send the entries that the group's leader holds for spare voters, if their commit is overdue.
+    case heldEntries(GroupKey)
     /// A request has timed out.
     case request(RequestID)
     /// Wake an operation. The ticket is boxed, so that the many other timers stay small.

@@ -59,6 +59,10 @@ struct Plan: Sendable {
             unappliedBytes: random.pick([400, 65536]), unappliedEntries: random.pick([6, 200]),
             committedBytes: random.pick([40, 65536]), committedEntries: random.pick([1, 8, 64]))
         settings.sendsCommitAtOnce = seed.isMultiple(of: 2)
+        if seed % 4 >= 2 {
+            settings.sparing = Settings.Sparing(
+                entries: seed % 8 >= 4 ? 32 : 2, bytes: 400, patience: .milliseconds(timeout / 20))
+        }
         let slowest = random.pick([1000, 5000, 20000, 60000] as [Int64])
         network = Network(
             delay: 100...slowest, stragglers: random.pick([0, 10, 40]), loss: random.pick([0, 0, 10, 60, 150]),

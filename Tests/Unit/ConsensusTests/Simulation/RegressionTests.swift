@@ -31,10 +31,11 @@ struct RegressionTests {
         }
     }
 
-    /// The files name runs in which every commit is sent at once.
+    /// The files name runs in which every entry and every commit is sent at once.
     static func plan(seed: UInt64) -> Plan {
         var plan = Plan(seed: seed)
         plan.settings.sendsCommitAtOnce = true
+        plan.settings.sparing = nil
         return plan
     }
 
@@ -70,7 +71,9 @@ struct RegressionTests {
 
     @Test("a term that the only voter forgets in a crash has no second leader")
     func forgottenTerm() {
-        var simulation = Simulation(Plan(seed: 33_486_481_651_291))
+        var plan = Plan(seed: 33_486_481_651_291)
+        plan.settings.sparing = nil
+        var simulation = Simulation(plan)
         let violation = simulation.run()
         #expect(violation == nil)
     }

@@ -19,7 +19,8 @@ extension Simulation {
     }
 
     private mutating func scheduleTick(_ replica: Int) {
-        guard let deadline = replicas[replica].group.nextDeadline else { return }
+        guard let next = replicas[replica].group.nextDeadline else { return }
+        let deadline: Duration = min(next, replicas[replica].group.holdDeadline ?? next)
         let (seconds, attoseconds) = deadline.components
         let time = max(seconds * 1_000_000 + attoseconds / 1_000_000_000_000 + 1, now)
         guard time < replicas[replica].tickAt else { return }

@@ -74,6 +74,7 @@ struct Simulation {
             guard replicas[replica].tickAt == time else { return true }
             replicas[replica].tickAt = .max
             guard replicas[replica].isUp else { return true }
+            replicas[replica].group.releaseOverdueEntries(now: moment)
             replicas[replica].group.tick(now: moment)
             settle(replica)
         case .deliver(let message): deliver(message)
