@@ -134,7 +134,7 @@ struct Bench: AsyncParsableCommand {
     }
 
     func run() async throws {
-        // The nodes inherit this. The baselines know neither invites nor spot checks.
+        // The nodes inherit this. The baselines know neither invites nor spot checks. See `Run.hasDefaults`.
         setenv("DMCHECK_PLAYGROUND", "true", 1)
         let clock = ContinuousClock()
         let began = clock.now

@@ -54,8 +54,10 @@ enum Limits {
     static let watchSeconds = 3
     /// Timeout for rebalancing, which normally takes seconds.
     static let balanceSeconds = 120
-    /// Users that one node and three nodes check for the comparison: seconds of work for either.
+    /// Users that PostgreSQL checks for the comparison: seconds of work.
     static let comparedUsers = 150_000
+    /// Users of one turn at a cluster: more than it takes for the spot checks of 16 shards to fill a lease on each.
+    static let usersPerTurn: Int = 75_000
     /// The writer's timeout for one call. It then tries the next node.
     static let writerPatienceMilliseconds: Int64 = 1000
     /// Users per call of the writer. Each call then reaches nearly all of 16 shards.
@@ -98,7 +100,7 @@ enum Limits {
 
     /// Users that are checked before trust is measured: several buckets for each volunteer.
     static let usersUntilTrusted = 20_000
-    /// Turns of each of two compared nodes. A turn lasts about a second with a million users.
+    /// Turns of each of two compared nodes or clusters. A turn lasts about a second with a million users.
     static let turns = 4
 
     /// The round trip to the stand-in for Bluesky: that of a nearby data centre.

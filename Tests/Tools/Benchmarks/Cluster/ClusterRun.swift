@@ -2,7 +2,8 @@ import Foundation
 import LocalCluster
 import NIOCore
 
-/// Measures a cluster: throughput compared with one node and PostgreSQL, idle cost, growth, and the outage after a fault.
+/// Measures a cluster with the default settings: throughput compared with one node, a playground and PostgreSQL, idle
+/// cost, growth, and the outage after a fault.
 struct ClusterRun {
     var run: Run
     /// The nodes that run, by name.
@@ -16,13 +17,11 @@ struct ClusterRun {
     /// - Parameter postgres: the folder of PostgreSQL's programs, if it is installed.
     mutating func measure(postgres: String?, quick: Bool) async throws {
         defer { for node in nodes.values { node.kill() } }
+        run.hasDefaults = true
         let one = try await throughputOfOne()
         let database = try await postgres.map { PostgresBaseline(run: run, programs: $0) }?.measure(users: compared)
         try await found()
-        let operating = try await connection()
-        try await importAndMark(operating)
-        try await throughput(operating, against: one, and: database)
-        await operating.close()
+        try await throughput(against: one, and: database)
         if quick { return }
         try await rest()
         try await grow()
@@ -90,53 +89,52 @@ struct ClusterRun {
         let node = NodeProcess(name: "n1", folder: "\(run.folder)/alone", port: run.port)
         defer { node.kill() }
         try await run.start(node)
-        let operating = try await run.connect(node, asOperator: true)
-        var small = Run(
-            program: run.program, folder: run.folder, port: run.port, users: 2 * compared,
-            group: run.group, note: { _ in })
-        try await small.importAndMark(node, operating)
-        let rate = try await load([node], operating).rate
-        await operating.close()
-        figures.append(Figure("oneNode", rate, "users/s", "lease and submit, one node alone"))
+        let small = Run(
+            program: run.program, folder: run.folder, port: run.port,
+            users: min(run.users, (Limits.turns + 2) * Limits.usersPerTurn), group: run.group, note: { _ in },
+            hasDefaults: true)
+        let load: VerdictLoad = try await VerdictLoad(at: [node], of: small)
+        let rate: Double = try await VerdictLoad.measure([load])[0].rate
+        figures.append(Figure("oneNode", rate, "users/s", "lease and submit with spot checks, one node alone"))
         return rate
     }
 
-    /// Users checked for the comparison. Some are left over, so the search for the last ones is not measured.
+    /// Users that PostgreSQL checks.
     private var compared: Int { min(Limits.comparedUsers, run.users / 2) }
 
-    /// Runs the volunteers at full speed, spread over these nodes.
-    private func load(_ servers: [NodeProcess], _ operating: OperatorConnection) async throws -> Throughput {
-        func processorSeconds() -> Double { servers.reduce(0) { $0 + $1.figures().processorSeconds } }
-        let volunteers = try await run.enrol(servers[0], operating)
-        let before = processorSeconds()
-        let outcome = try await run.volunteer(
-            volunteers, at: servers.map(run.endpoint(of:)), users: compared, usersPerSecond: nil)
-        guard outcome.users > 0 else { throw LocalFailure("the volunteers were given no users") }
-        return Throughput(
-            rate: Double(outcome.users) / outcome.seconds, users: outcome.users,
-            processorSeconds: processorSeconds() - before)
-    }
+    private func verdictLoad() async throws -> VerdictLoad { try await VerdictLoad(at: names.map(node), of: run) }
 
-    mutating func importAndMark(_ operating: OperatorConnection) async throws {
-        guard let node = nodes["n1"] else { return }
-        try await run.importAndMark(node, operating)
+    /// PostgreSQL makes no spot checks, so it is compared with a playground. That has the ports after this cluster's.
+    private mutating func throughput(against one: Double, and postgres: Throughput?) async throws {
+        let checked: VerdictLoad = try await verdictLoad()
+        var playground = ClusterRun(
+            run: Run(
+                program: run.program, folder: "\(run.folder)/playground", port: run.port + 10 * Limits.nodes,
+                users: run.users, group: run.group, note: run.note))
+        defer { for node in playground.nodes.values { node.kill() } }
+        run.note("the same as a playground")
+        try await playground.found()
+        let unchecked: VerdictLoad = try await playground.verdictLoad()
+        run.note("volunteers at both clusters, in turns")
+        let results: [Throughput] = try await VerdictLoad.measure([checked, unchecked])
+        let (cluster, plain): (Throughput, Throughput) = (results[0], results[1])
+
         // The goals for the import apply only to a single node.
-        if let imported = run.figures.first(where: { $0.name == "import" }) {
-            figures.append(Figure("clusterImport", imported.value, "users/s", "import, \(Limits.nodes) nodes"))
+        if let rate = checked.importRate {
+            figures.append(Figure("clusterImport", rate, "users/s", "import, \(Limits.nodes) nodes"))
         }
-    }
-
-    mutating func throughput(_ operating: OperatorConnection, against one: Double, and postgres: Throughput?)
-        async throws
-    {
-        run.note("volunteers at \(Limits.nodes) nodes")
-        let cluster = try await load(names.map(node), operating)
         figures += [
-            Figure("cluster", cluster.rate, "users/s", "the same, \(Limits.nodes) nodes that share the machine"),
+            Figure("cluster", cluster.rate, "users/s", "lease and submit with spot checks, \(Limits.nodes) nodes"),
             Figure(
                 "clusterShare", 100 * cluster.rate / one, "%", goal: .atLeast(30), "the same, as a share of one node's"),
             Figure(
                 "clusterProcessor", cluster.secondsPerMillion, "s", "processor time of all nodes for a million users"),
+            Figure("playground", plain.rate, "users/s", "the same job in a playground, without spot checks"),
+            Figure(
+                "playgroundProcessor", plain.secondsPerMillion, "s", "its nodes' processor time for a million users"),
+            Figure(
+                "defaultsCost", cluster.secondsPerMillion / plain.secondsPerMillion, "times", goal: .atMost(1.3),
+                "processor time with the defaults, against the playground's"),
         ]
         guard let postgres else { return }
         figures += [
@@ -144,8 +142,8 @@ struct ClusterRun {
             Figure(
                 "postgresProcessor", postgres.secondsPerMillion, "s", "its servers' processor time for a million users"),
             Figure(
-                "postgresShare", 100 * cluster.rate / postgres.rate, "%",
-                "the cluster's rate, as a share of PostgreSQL's"),
+                "postgresShare", 100 * plain.rate / postgres.rate, "%",
+                "the playground's rate, as a share of PostgreSQL's"),
         ]
     }
 

@@ -2,12 +2,27 @@ import Foundation
 import LocalCluster
 import NIOCore
 
-/// A new node with registered volunteers, for one service.
+/// A new node or cluster with registered volunteers, for one service.
 struct NodeUnderLoad {
-    let process: NodeProcess
+    /// The volunteers are spread over them.
+    let servers: [NodeProcess]
     let volunteers: [Run.Enrolled]
     private let run: Run
     private let service: String
+
+    /// The node that the operator calls.
+    var process: NodeProcess { servers[0] }
+
+    /// Registers the volunteers at nodes that run.
+    init(_ servers: [NodeProcess], of run: Run, service: String) async throws {
+        let connection = try await run.connect(servers[0], asOperator: true)
+        let enrolled: [Run.Enrolled] = try await run.enrol(servers[0], connection)
+        await connection.close()
+        self.servers = servers
+        volunteers = enrolled
+        self.run = run
+        self.service = service
+    }
 
     /// Starts node `number`, gives `service` the JSON `settings`, and runs `body`. Kills the node afterwards.
     static func with<Value>(
@@ -18,10 +33,7 @@ struct NodeUnderLoad {
         let process = run.node(number)
         defer { process.kill() }
         try await run.start(process, options, command: command)
-        let connection = try await run.connect(process, asOperator: true)
-        let volunteers = try await run.enrol(process, connection)
-        await connection.close()
-        let node = NodeUnderLoad(process: process, volunteers: volunteers, run: run, service: service)
+        let node = try await NodeUnderLoad([process], of: run, service: service)
         try await node.call("PUT", "/v1/services/\(service)", settings)
         return try await body(node)
     }
@@ -65,7 +77,8 @@ struct NodeUnderLoad {
 
     /// Lets the volunteers report about `users` results. Each calls from its own network, so they may confirm each other.
     func work(_ checker: Checker, users: Int, usersPerSecond: Double? = nil) async throws -> Run.Outcome {
-        var endpoints = Array(repeating: try run.endpoint(of: process), count: volunteers.count)
+        let targets: [Endpoint] = try servers.map(run.endpoint(of:))
+        var endpoints: [Endpoint] = volunteers.indices.map { targets[$0 % targets.count] }
         for index in endpoints.indices { endpoints[index].source = "127.0.\(index + 1).1" }
         return try await run.volunteer(
             volunteers, at: endpoints, users: users, usersPerSecond: usersPerSecond, checker: checker)

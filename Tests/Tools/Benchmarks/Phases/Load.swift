@@ -17,18 +17,30 @@ extension Run {
             #"{"requestsPerSecondPerClient":100000,"registrationsPerMinutePerSource":1000,"#
             + #""unreportedUsersPerSource":1000000}"#
         try await connection.call("PATCH", "/v1/settings", body: Array(settings.utf8))
+        var inviteField: String = ""
+        if hasDefaults {
+            let code: String = try await invite(for: count, connection)
+            inviteField = "\"invite\":\"\(code)\","
+        }
         var enrolled: [Enrolled] = []
         for number in 1...count {
             let client = String(7000 + number)
             let secret = String(repeating: "s", count: 40) + client
             let body = """
-                {"screenName":"bench_\(number)","secret":"\(secret)","capability":\
+                {"screenName":"bench_\(number)","secret":"\(secret)",\(inviteField)"capability":\
                 {"usersPerWindow":1000000,"windowSeconds":900,"maxBuckets":10}}
                 """
             try await connection.call("PUT", "/v1/clients/\(client)", body: Array(body.utf8), expecting: [200, 201])
             enrolled.append(Enrolled(client: client, token: "\(client).\(secret)"))
         }
         return enrolled
+    }
+
+    private func invite(for count: Int, _ connection: OperatorConnection) async throws -> String {
+        struct Invite: Decodable { let invite: String }
+        let body: String = #"{"uses":\#(count),"expiresInSeconds":600}"#
+        let answer = try await connection.call("POST", "/v1/invites", body: Array(body.utf8), expecting: [201])
+        return try decode(Invite.self, answer).invite
     }
 
     /// Runs all volunteers at full speed, then on a schedule at half of that rate.

@@ -11,6 +11,8 @@ struct Run {
     let group: any EventLoopGroup
     let note: @Sendable (String) -> Void
     var figures: [Figure] = []
+    /// Whether its nodes ask for invites and make spot checks. Otherwise they are playgrounds.
+    var hasDefaults: Bool = false
 
     mutating func measure(redis: String?, quick: Bool) async throws {
         let sqliteRate = quick ? nil : try baseline()
@@ -83,7 +85,8 @@ struct Run {
 
     /// Starts a node and waits until it is ready.
     func start(_ node: NodeProcess, _ options: [String] = [], command: [String]? = nil) async throws {
-        try node.launch(options, command: command ?? [program])
+        let usual: [String] = hasDefaults ? ["env", "-u", "DMCHECK_PLAYGROUND", program] : [program]
+        try node.launch(options, command: command ?? usual)
         try await node.wait(until: "ready", within: .seconds(Limits.readySeconds), every: .milliseconds(5)) {
             guard FileManager.default.fileExists(atPath: node.authority), let connection = try? await connect(node)
             else { return false }
