@@ -4,8 +4,11 @@ import ShardStore
 final class BucketsTable {
     private let sql: StatementCache
     private let queues: TaskQueues
-    /// The last result of ``bucket(containing:)``, until a bucket is written. Neighbouring rows usually share their bucket.
-    private var lastFound: Bucket?
+    /// Each queue's last result of ``bucket(containing:)``, until a bucket is written. Neighbouring rows usually share
+    /// their buckets.
+    private var lastFound: [Bucket] = []
+    /// Increases whenever a stored bucket changes, for caches.
+    private(set) var version: Int = 0
 
     init(sql: StatementCache, queues: TaskQueues) {
         self.sql = sql
@@ -13,7 +16,7 @@ final class BucketsTable {
     }
 
     func add(_ bucket: Bucket) throws {
-        lastFound = nil
+        lastFound.removeAll(keepingCapacity: true)
         try sql.run(
             "INSERT INTO buckets VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", bucket.first, bucket.count,
             bucket.state, bucket.waiting, bucket.attempts, bucket.rounds, bucket.redundancy, Self.flags(bucket),
@@ -22,7 +25,8 @@ final class BucketsTable {
     }
 
     func save(_ bucket: Bucket) throws {
-        lastFound = nil
+        lastFound.removeAll(keepingCapacity: true)
+        version += 1
         try sql.run(
             """
             UPDATE buckets SET state = ?, attempts = ?, rounds = ?, flags = ?, outcomes = ?, waiting = ?, unproven = ?,
@@ -50,12 +54,13 @@ final class BucketsTable {
 
     /// The bucket that contains a task; `nil` if the task is not in a bucket yet.
     func bucket(containing key: TaskKey) throws -> Bucket? {
-        if lastFound?.position(of: key) == nil {
-            lastFound = try sql.first(
-                "SELECT * FROM buckets WHERE first <= ? ORDER BY first DESC LIMIT 1", key, read: bucket
-            ).flatMap { $0.position(of: key) == nil ? nil : $0 }
-        }
-        return lastFound
+        if let known = lastFound.first(where: { $0.position(of: key) != nil }) { return known }
+        let found: Bucket? = try sql.first(
+            "SELECT * FROM buckets WHERE first <= ? ORDER BY first DESC LIMIT 1", key, read: bucket)
+        guard let found, found.position(of: key) != nil else { return nil }
+        lastFound.removeAll { $0.queue == key.queue }
+        lastFound.append(found)
+        return found
     }
 
     /// All buckets that can be granted, oldest epoch first.

@@ -84,6 +84,7 @@ package final class ShardMachine {
                     applying = entry.index
                     let outcome = try context.rules.apply(CommandEnvelope(encoded: bytes), to: self)
                     try parts.finishEntry()
+                    parts.observations.recentChecks.forget()
                     outcomes.append(AppliedBatch.AppliedOutcome(index: entry.index, outcome: outcome))
                     leases += parts.leaseReader.takeLeaseChanges()
                 }
@@ -143,7 +144,10 @@ package final class ShardMachine {
     /// client's waiting period would never end on an idle shard.
     package func query(_ query: Query, at moment: Timestamp? = nil) throws -> QueryResult {
         context.asked = moment
-        defer { context.asked = nil }
+        defer {
+            context.asked = nil
+            parts.observations.recentChecks.forget()
+        }
         return try context.rules.answer(query, from: self)
     }
 }

@@ -25,6 +25,9 @@ final class TaskStore {
         hasOrdersAfterRevert = try context.load("ordersAfterRevert") ?? false
     }
 
+    /// Increases whenever a stored task or bucket changes, for caches.
+    var version: Int { table.version + buckets.version }
+
     func service(of key: TaskKey) -> ServiceName { queues[key.queue].service }
 
     func lane(of key: TaskKey) -> Lane { queues[key.queue].lane }

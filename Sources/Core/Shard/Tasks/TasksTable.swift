@@ -1,8 +1,9 @@
+import ShardMessages
 import ShardStore
 import Values
 
 /// The tasks in order of arrival, append-only. Consecutive tasks with the same arrival time share one `arrivals` row.
-struct TasksTable {
+final class TasksTable {
     /// The tasks at which a user turns from one queue to another. First checks and plain rechecks are not in it.
     static let turnIndex: String = """
         CREATE INDEX tasks_turns ON tasks(uid, previous) WHERE previous >> 40 != key >> 40;
@@ -12,14 +13,29 @@ struct TasksTable {
     private static let markBits: Int64 = 4
     private static let markMask: Int64 = 1 << markBits - 1
 
-    let sql: StatementCache
-    let queues: TaskQueues
+    /// Increases whenever a stored task changes, for caches.
+    private(set) var version: Int = 0
+    /// The tasks that were read last, until one is changed. Each question about a user walks the same few.
+    private var recent: [Task] = []
+    private let sql: StatementCache
+    private let queues: TaskQueues
+
+    init(sql: StatementCache, queues: TaskQueues) {
+        self.sql = sql
+        self.queues = queues
+    }
 
     func append(_ key: TaskKey, uid: Int64, previous: TaskKey?, origin: TaskOrigin?) throws {
         try sql.run("INSERT INTO tasks VALUES(?, ?, ?, ?)", key, uid, Self.column(for: origin), previous)
     }
 
-    func task(_ key: TaskKey) throws -> Task? { try sql.first("SELECT * FROM tasks WHERE key = ?", key, read: task) }
+    func task(_ key: TaskKey) throws -> Task? {
+        if let known = recent.first(where: { $0.key == key }) { return known }
+        guard let found = try sql.first("SELECT * FROM tasks WHERE key = ?", key, read: task) else { return nil }
+        if recent.count > Limits.tasksWalked { recent.removeFirst() }
+        recent.append(found)
+        return found
+    }
 
     /// `count` tasks from `first` on, in order.
     func tasks(from first: TaskKey, count: Int) throws -> [Task] {
@@ -47,11 +63,18 @@ struct TasksTable {
     }
 
     func mark(_ key: TaskKey, _ mark: TaskMark) throws {
+        noteChange()
         try sql.run("UPDATE tasks SET mark = mark & ? | ? WHERE key = ?", ~Self.markMask, mark, key)
     }
 
     func setOrigin(_ origin: TaskOrigin, of key: TaskKey) throws {
+        noteChange()
         try sql.run("UPDATE tasks SET mark = mark & ? | ? WHERE key = ?", Self.markMask, Self.column(for: origin), key)
+    }
+
+    private func noteChange() {
+        version += 1
+        recent.removeAll(keepingCapacity: true)
     }
 
     private static func column(for origin: TaskOrigin?) -> Int64 { (origin?.code ?? 0) << markBits }

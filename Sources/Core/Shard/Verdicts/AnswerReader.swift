@@ -96,7 +96,7 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
 
     /// The last check of each service that is not built in, if it has shown whether the account is there.
     func checksOfOtherServices(of user: UserRow, asOf: Timestamp? = nil) throws -> [Observation] {
-        try lastChecks(of: user, in: context.otherServices.filter { context.tellsPresence($0.name) }, asOf: asOf)
+        try lastChecks(of: user, inServicesThatTellPresence: true, asOf: asOf)
     }
 
     /// The last check, or a later one in which a checker of one's own has found the account gone or opted out.
@@ -110,15 +110,18 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
     }
 
     func absenceByOwnChecker(of user: UserRow, after time: Timestamp?, asOf: Timestamp?) throws -> Observation? {
-        try lastChecks(of: user, in: context.otherServices.filter { !context.tellsPresence($0.name) }, asOf: asOf)
+        try lastChecks(of: user, inServicesThatTellPresence: false, asOf: asOf)
             .filter { $0.at > time ?? .never }.max { $0.at < $1.at }
     }
 
     /// A checker of one's own may not see that an account has opted out. So it can show only that an account is gone.
-    private func lastChecks(of user: UserRow, in services: [Service], asOf: Timestamp?) throws -> [Observation] {
-        guard context.version.includes(.taskReasons) else { return [] }
-        return try services.compactMap { service in
-            guard service.platform == user.name?.platform, queues.services.contains(service.name),
+    private func lastChecks(of user: UserRow, inServicesThatTellPresence tellsPresence: Bool, asOf: Timestamp?) throws
+        -> [Observation]
+    {
+        guard !context.otherServices.isEmpty, context.version.includes(.taskReasons) else { return [] }
+        return try context.otherServices.compactMap { service in
+            guard context.tellsPresence(service.name) == tellsPresence, service.platform == user.name?.platform,
+                queues.services.contains(service.name),
                 let last = try Findings(of: user, for: service.name, asOf: asOf, in: observations)
                     .lastDecision(where: { $0.row.verdict != .unknown })
             else { return nil }

@@ -1,3 +1,4 @@
+import ShardMessages
 import Values
 
 /// One check of a user for a service: a task, together with the tasks that were moved into it. Only the observations of
@@ -42,6 +43,11 @@ struct CheckReader {
 
     mutating func next() throws -> Check? {
         guard let last = upcoming else { return nil }
+        if let (check, before) = store.recentChecks.find(last, asOf: store.versionOfChecks) {
+            upcoming = before
+            return check
+        }
+
         let status: TaskStatus = try store.tasks.status(of: last)
         var tasks: [ObservedTask] = [try store.observed(status)]
         let isFirst: Bool = status.bucket?.bucket.hasEarlier == false
@@ -50,6 +56,38 @@ struct CheckReader {
             tasks.insert(try store.observed(earlier), at: 0)
             upcoming = try store.tasks.task(before: store.tasks.table.task(key))
         }
-        return Check(tasks: tasks, state: status.state)
+        let check = Check(tasks: tasks, state: status.state)
+        store.recentChecks.keep(check, endingWith: last, after: upcoming)
+        return check
     }
+}
+
+/// The checks that the present log entry or query has read.
+///
+/// A step of a dataset goes over its accounts several times: to ask, to review their tasks, and to count them in each
+/// dataset. Their buckets are too many to stay unpacked.
+final class RecentChecks {
+    /// A check, and the last task of the one before it.
+    typealias Entry = (check: Check, before: TaskKey?)
+
+    /// Two checks of two questions for each account of a step.
+    private static let capacity: Int = 4 * Limits.rowsPerEntry
+
+    private var entries: [TaskKey: Entry] = [:]
+    private var version: Int = 0
+
+    /// - Parameter version: the present ``ObservationStore/versionOfChecks``.
+    func find(_ last: TaskKey, asOf version: Int) -> Entry? {
+        if version != self.version { forget() }
+        self.version = version
+        return entries[last]
+    }
+
+    /// A task without a bucket is not kept, because it gets one without a change of the version.
+    func keep(_ check: Check, endingWith last: TaskKey, after before: TaskKey?) {
+        guard entries.count < Self.capacity, check.tasks.allSatisfy({ $0.bucket != nil }) else { return }
+        entries[last] = (check, before)
+    }
+
+    func forget() { if !entries.isEmpty { entries = [:] } }
 }

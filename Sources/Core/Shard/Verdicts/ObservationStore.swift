@@ -28,6 +28,7 @@ final class ObservationStore {
     let table: ObservationsTable
     let revertMarks: RevertMarks
     let streaks: Streaks
+    let recentChecks: RecentChecks = RecentChecks()
     private var cache: ObservationCache = ObservationCache()
 
     private let context: ShardContext
@@ -44,6 +45,9 @@ final class ObservationStore {
         revertMarks = try RevertMarks(context.sql)
         streaks = Streaks(sql: context.sql, queues: tasks.queues)
     }
+
+    /// Increases with every write that can change a ``Check`` whose tasks have buckets.
+    var versionOfChecks: Int { table.version + revertMarks.version + tasks.version }
 
     /// The rows reported under a lease, by position. Works even if its bucket was split since.
     func rows(of lease: Lease) throws -> [Int: ObservationRow] {
