@@ -9,6 +9,16 @@ import Values
 /// An account is its id. Its *label* is the last name that was seen for it, or `id:ID` if that name was seen
 /// with another id since. A name without an id means the account that last had it, unless it is seen after a rename.
 final class AccountDirectory {
+    /// An account's number, and the last name that was seen for it.
+    struct Entry {
+        let id: Int
+        fileprivate var at: Int64
+        fileprivate var name: String?
+
+        /// The row begins with the columns `id`, `at` and `name` of `mentions`.
+        init(_ row: StoredRow) throws { (id, at, name) = try (row[0], row[1], row[2]) }
+    }
+
     /// The batch size for updates, so that no statement runs for long.
     static let rowsAtOnce: Int = 2000
 
@@ -44,23 +54,28 @@ final class AccountDirectory {
     @discardableResult
     func add(_ mention: Mention) throws -> Int {
         let key: String = mention.key
-        let name: String? = mention.name?.folded
-        let at: Int64 = name == nil ? -1 : mention.at.milliseconds
-        let known: (id: Int, at: Int64, name: String?)? = try sql.first(
-            "SELECT id, at, name FROM mentions WHERE key = ?", key
-        ) {
-            try ($0[0], $0[1], $0[2])
+        if var entry = try sql.first("SELECT id, at, name FROM mentions WHERE key = ?", key, read: Entry.init) {
+            try add(mention, to: &entry)
+            return entry.id
         }
-        let id: Int = known?.id ?? count + 1
-        if let known {
-            if known.at < at { try sql.run("UPDATE mentions SET name = ?, at = ? WHERE id = ?", name, at, id) }
-            if known.at >= at, known.name == name { return id }
-        } else {
-            try sql.run("INSERT INTO mentions VALUES(?, ?, ?, ?, ?, NULL)", id, key, mention.account?.text, name, at)
-            count = id
+
+        let (name, at) = mention.nameAndTime
+        count += 1
+        try sql.run("INSERT INTO mentions VALUES(?, ?, ?, ?, ?, NULL)", count, key, mention.account?.text, name, at)
+        if mention.account != nil, let name { try noteHolder(count, of: name, at: at) }
+        return count
+    }
+
+    /// Adds a mention of an account whose entry the caller has read.
+    func add(_ mention: Mention, to entry: inout Entry) throws {
+        let (name, at) = mention.nameAndTime
+        guard entry.at < at || entry.name != name else { return }
+        if entry.at < at {
+            try sql.run("UPDATE mentions SET name = ?, at = ? WHERE id = ?", name, at, entry.id)
+            entry.name = name
+            entry.at = at
         }
-        if mention.account != nil, let name { try noteHolder(id, of: name, at: at) }
-        return id
+        if mention.account != nil, let name { try noteHolder(entry.id, of: name, at: at) }
     }
 
     private func noteHolder(_ mention: Int, of name: String, at: Int64) throws {
@@ -97,6 +112,9 @@ final class AccountDirectory {
 extension Mention {
     /// Identifies the account: `id:ID`, or its name if the id is unknown.
     package var key: String { account.map { ScreenName(id: $0).folded } ?? name?.folded ?? "" }
+
+    /// A mention without a name counts as older than any with one.
+    fileprivate var nameAndTime: (name: String?, at: Int64) { (name?.folded, name == nil ? -1 : at.milliseconds) }
 }
 
 extension StatementCache {

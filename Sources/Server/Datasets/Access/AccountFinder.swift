@@ -34,18 +34,17 @@ struct AccountFinder: Sendable {
 
     /// The users that may have each name or `id:ID`. Pointers are only hints, so the caller looks at their states.
     func find(_ names: [ScreenName], keptIn dataset: DatasetID? = nil, asOf: Timestamp? = nil) async throws -> [Found] {
-        var found: [Found] = []
+        var named: [NamedUsers] = []
         for start in stride(from: 0, to: names.count, by: CommonLimits.rowsPerEntry) {
             let some = Array(names[start...].prefix(CommonLimits.rowsPerEntry))
-            let named: [NamedUsers] = try await access.run(NamedUsersCall(some, keptIn: dataset))
-            let states: [UserAddress: UserState?] = try await read(named.flatMap(\.candidates), \.states) {
-                .states(uids: $0, asOf: asOf)
-            }
-            found += named.map { one in
-                Found(users: one.candidates.compactMap { user in states[user]?.map { (user, $0) } }, kept: one.kept)
-            }
+            named += try await access.run(NamedUsersCall(some, keptIn: dataset))
         }
-        return found
+        let states: [UserAddress: UserState?] = try await read(named.flatMap(\.candidates), \.states) {
+            .states(uids: $0, asOf: asOf)
+        }
+        return named.map { one in
+            Found(users: one.candidates.compactMap { user in states[user]?.map { (user, $0) } }, kept: one.kept)
+        }
     }
 
     /// Looks accounts up by id. Ids without a user are missing from the result.

@@ -13,7 +13,7 @@ final class FollowCollection {
     /// The last edge that ``nextEdges()`` returned. No name is empty.
     private var lastEdge: (source: String, target: String) = ("", "")
     /// The last edge whose two accounts were added as nodes; `nil` when that is done for all edges.
-    private var declaredEdge: (source: String, target: String)? = ("", "")
+    private var declaredEdge: (source: String, target: String)?
 
     private var sql: StatementCache { directory.sql }
     var steps: CrawlSteps { CrawlSteps(directory: directory) }
@@ -21,6 +21,7 @@ final class FollowCollection {
     /// - Parameter isClosed: keeps only the edges between declared nodes.
     init(in folder: String, isClosed: Bool) throws {
         self.isClosed = isClosed
+        declaredEdge = isClosed ? nil : ("", "")
         directory = try AccountDirectory(
             in: folder,
             tables: """
@@ -41,7 +42,8 @@ final class FollowCollection {
                         WHERE label = source AND outgoing = 1 AND iif(hasID, idsAt, owners.at) > follows.at)
                     AND NOT EXISTS(SELECT 1 FROM owners
                         WHERE label = target AND outgoing = 0 AND iif(hasID, idsAt, owners.at) > follows.at)
-                    AND NOT EXISTS(SELECT 1 FROM absent WHERE label IN (source, target) AND absent.at >= follows.at);
+                    AND NOT EXISTS(SELECT 1 FROM absent WHERE label = source AND absent.at >= follows.at)
+                    AND NOT EXISTS(SELECT 1 FROM absent WHERE label = target AND absent.at >= follows.at);
                 \(CrawlSteps.tables)
                 """)
     }
@@ -85,21 +87,21 @@ final class FollowCollection {
     ///   does.
     func addChecks(from finder: AccountFinder, asOf: Timestamp?, rowsDecide: Bool) async throws {
         for first in stride(from: 0, through: directory.count, by: Self.rowsAtOnce) {
-            let accounts: [(id: AccountID?, isDeclared: Bool)] = try sql.all(
+            let accounts: [(entry: AccountDirectory.Entry, id: AccountID?, isDeclared: Bool)] = try sql.all(
                 """
-                SELECT account, mention NOT NULL FROM mentions LEFT JOIN declared ON mention = id
+                SELECT id, at, name, account, mention NOT NULL FROM mentions LEFT JOIN declared ON mention = id
                 WHERE id >= ? AND id < ? AND account NOT NULL AND (NOT ? OR mention NOT NULL OR EXISTS(
                     SELECT 1 FROM mentions named CROSS JOIN declared own ON own.mention = named.id
                     WHERE named.key = mentions.name))
                 """, first, first + Self.rowsAtOnce, isClosed
-            ) { try (AccountID($0[0] as String), $0[1]) }
+            ) { try (AccountDirectory.Entry($0), AccountID($0[3] as String), $0[4]) }
             let found: [AccountID: AccountFinder.Account] = try await finder.accounts(
                 accounts.compactMap(\.id), asOf: asOf)
-            for (id, isDeclared) in accounts {
-                guard let account = id.flatMap({ found[$0] }) else { continue }
-                let numbers: [Int] = try account.mentions.map(directory.add)
-                guard let mention = numbers.first, let at = account.absentAt?.milliseconds else { continue }
-                try sql.run("INSERT INTO absences VALUES(?, ?)", mention, isDeclared && rowsDecide ? Int64.max : at)
+            for case (var entry, let id?, let isDeclared) in accounts {
+                guard let account = found[id] else { continue }
+                for mention in account.mentions { try directory.add(mention, to: &entry) }
+                guard let at = account.absentAt?.milliseconds else { continue }
+                try sql.run("INSERT INTO absences VALUES(?, ?)", entry.id, isDeclared && rowsDecide ? Int64.max : at)
             }
         }
     }
@@ -145,22 +147,28 @@ final class FollowCollection {
     func nextNodes() throws -> [(name: String, account: String, values: [String]?)]? {
         let nodes: [(id: Int, name: String, account: String, values: [String]?)] = try sql.all(
             """
-            SELECT nodes.id, label, ifnull(iif(label GLOB 'id:*', substr(label, 4), (SELECT account FROM holders
-                CROSS JOIN mentions holder ON holder.id = holders.mention
+            SELECT nodes.id, nodes.label, coalesce(own.account, iif(nodes.label GLOB 'id:*', substr(nodes.label, 4),
+                (SELECT account FROM holders CROSS JOIN mentions holder ON holder.id = holders.mention
                 WHERE holders.name = nodes.label AND holder.label = nodes.label)), ''), cells
-            FROM nodes LEFT JOIN declared USING(mention) WHERE nodes.id > ? ORDER BY nodes.id LIMIT ?
+            FROM nodes LEFT JOIN declared USING(mention) LEFT JOIN mentions own ON own.id = nodes.mention
+            WHERE nodes.id > ? ORDER BY nodes.id LIMIT ?
             """, lastNode, Self.rowsAtOnce / 8
         ) { row in try (row[0], row[1], row[2], (row[3] as [UInt8]?).map { try [String](encoded: $0) }) }
         lastNode = nodes.last?.id ?? lastNode
         guard nodes.isEmpty else { return nodes.map { ($0.name, $0.account, $0.values) } }
         guard let start = declaredEdge else { return nil }
         let edges: [(source: String, target: String)] = try edges(after: start)
-        for name in edges.flatMap({ [$0.source, $0.target] }) {
-            try sql.run("INSERT OR IGNORE INTO nodes(label) VALUES(?)", name)
+        var lastSource: String = start.source
+        for (source, target) in edges {
+            if source != lastSource { try addNode(source) }
+            try addNode(target)
+            lastSource = source
         }
         declaredEdge = edges.last
         return []
     }
+
+    private func addNode(_ label: String) throws { try sql.run("INSERT OR IGNORE INTO nodes(label) VALUES(?)", label) }
 
     /// The next edges, in the order of their names.
     func nextEdges() throws -> [(source: String, target: String)]? {
@@ -173,7 +181,8 @@ final class FollowCollection {
         try sql.all(
             """
             SELECT source, target FROM edges WHERE (source, target) > (?, ?)
-                AND (NOT ? OR (SELECT count(*) FROM nodes WHERE label IN (source, target)) = 2)
+                AND (NOT ? OR EXISTS(SELECT 1 FROM nodes WHERE label = source)
+                    AND EXISTS(SELECT 1 FROM nodes WHERE label = target))
             ORDER BY source, target LIMIT ?
             """, last.source, last.target, isClosed, Self.rowsAtOnce
         ) { try ($0[0], $0[1]) }

@@ -16,13 +16,18 @@ package struct GraphColumns: Sendable {
         private(set) var hasMailAddress: Bool = false
 
         mutating func add(_ value: String) {
-            counts?[value, default: 0] += 1
-            if counts?.count ?? 0 > Self.mostValues || value.count > Self.longestValue { counts = nil }
+            if counts != nil { count(value) }
             guard !value.isEmpty else { return }
             if value.utf8.dropFirst().contains(UInt8(ascii: "@")) { hasMailAddress = true }
+            guard !hasText else { return }
             let own: GraphWriter.Kind = GraphWriter.Kind(of: value)
             kind = max(kind ?? .integer, own)
             if own != .text { hasNumber = true } else if !value.answerText.isEmpty { hasText = true }
+        }
+
+        private mutating func count(_ value: String) {
+            counts?[value, default: 0] += 1
+            if counts?.count ?? 0 > Self.mostValues || value.count > Self.longestValue { counts = nil }
         }
 
         var hasOnlyNumbers: Bool { hasNumber && !hasText }
