@@ -10,7 +10,21 @@ import Testing
 struct SpareVoterTests {
     @Test("a write is sent about once instead of twice")
     func fewerAppends() throws {
+        let appends = try appendsForHundredWrites(in: LeaseCycles(users: 5))
+        #expect((100...130).contains(appends))
+    }
+
+    @Test("while a follower's clock is wrong, both get every write at once")
+    func skewedFollower() throws {
         let cycles = try LeaseCycles(users: 5)
+        let follower = try #require(cycles.cluster.nodes.first { $0 !== cycles.entry })
+        follower.setWallClock(ahead: 60_000)
+        try cycles.cluster.run(for: .seconds(10))
+        let appends = try appendsForHundredWrites(in: cycles)
+        #expect(appends >= 200)
+    }
+
+    private func appendsForHundredWrites(in cycles: LeaseCycles) throws -> Int {
         let effects: [Effect] = try cycles.effects { for _ in 0..<100 { try write(in: cycles) } }
         var appends: Int = 0
         for case .send(_, let frames) in effects {
@@ -20,7 +34,7 @@ struct SpareVoterTests {
                 }
             }
         }
-        #expect((100...130).contains(appends))
+        return appends
     }
 
     @Test("a follower that freezes holds up no write until the next heartbeat")

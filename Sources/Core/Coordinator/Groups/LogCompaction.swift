@@ -207,6 +207,8 @@ extension Replica {
     private mutating func compact(through index: LogIndex, _ configuration: Configuration, in agenda: inout Agenda) {
         guard installation == nil, index > raft.log.base.index else { return }
         raft.compact(through: index)
+        // A leader has just released the entries that it held for spare voters.
+        if raft.isLeader { touch(in: &agenda) }
         agenda.emit(.compact(key, through: index, configuration))
     }
 }

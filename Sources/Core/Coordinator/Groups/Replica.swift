@@ -277,7 +277,7 @@ struct Replica: Sendable {
         timer.set(.group(key), at: due, in: &agenda)
     }
 
-    /// It shares its moments with the timers of background commands, which a busy node has anyway.
+    /// The hold timer shares its moments with the timers of background commands, which a busy node has anyway.
     private mutating func setHoldTimer(in agenda: inout Agenda) {
         guard let due = raft.holdDeadline else { return }
         holdTimer.set(.heldEntries(key), at: due.rounded(upTo: Limits.proposalGrid), in: &agenda)
