@@ -7,7 +7,7 @@ final class BucketsTable {
     /// Each queue's last result of ``bucket(containing:)``, until a bucket is written. Neighbouring rows usually share
     /// their buckets.
     private var lastFound: [Bucket] = []
-    /// Increases whenever a stored bucket changes, for caches.
+    /// Increases whenever a stored bucket changes, for caches. A new bucket changes none: a split saves the old one too.
     private(set) var version: Int = 0
 
     init(sql: StatementCache, queues: TaskQueues) {

@@ -76,6 +76,8 @@ final class RecentChecks {
     private var entries: [TaskKey: Entry] = [:]
     private var version: Int = 0
 
+    /// The check that ends with this task, unless a table was written since it was read.
+    ///
     /// - Parameter version: the present ``ObservationStore/versionOfChecks``.
     func find(_ last: TaskKey, asOf version: Int) -> Entry? {
         if version != self.version { forget() }

@@ -122,14 +122,15 @@ extension ObservationRow {
         return writer.bytes
     }
 
-    static func unpack(_ bytes: [UInt8], at time: Timestamp, where isWanted: (_ position: Int) -> Bool)
+    /// - Parameter last: no later position is wanted.
+    static func unpack(_ bytes: [UInt8], at time: Timestamp, upTo last: Int, where isWanted: (_ position: Int) -> Bool)
         throws(CodingError) -> [Self]
     {
         var reader = ByteReader(bytes)
         var rows: [Self] = []
-        rows.reserveCapacity(min(bytes.count / 2, Limits.rowsPerEntry))
+        if last == .max { rows.reserveCapacity(min(bytes.count / 2, Limits.rowsPerEntry)) }
         var position = -1
-        while !reader.atEnd {
+        while !reader.atEnd, position < last {
             position += try 1 + reader.take(Int.self)
             let head = try reader.byte()
             if isWanted(position) {

@@ -80,15 +80,17 @@ final class ObservationStore {
     }
 
     private func readSingle(_ position: Int, of bucket: TaskKey, after reads: Int) throws -> [Observation] {
-        let said: [Observation] = try readObservations(of: bucket) { $0 == position }[position] ?? []
+        let said: [Observation] = try readObservations(of: bucket, upTo: position) { $0 == position }[position] ?? []
         cache.buckets[bucket] = .single(position: position, said: said, reads: reads + 1)
         return said
     }
 
     /// Reads the observations of some positions of a bucket, without the cache.
-    func readObservations(of bucket: TaskKey, where isWanted: (Int) -> Bool) throws -> [Int: [Observation]] {
+    func readObservations(of bucket: TaskKey, upTo last: Int = .max, where isWanted: (Int) -> Bool) throws -> [Int:
+        [Observation]]
+    {
         var said: [Int: [Observation]] = [:]
-        for record in try table.records(of: bucket, where: isWanted) {
+        for record in try table.records(of: bucket, upTo: last, where: isWanted) where !record.rows.isEmpty {
             let lease: Lease = try leases.lease(numbered: record.lease)
             let marks = try revertMarks.all(of: lease)
             let start = bucket.number - lease.first.number

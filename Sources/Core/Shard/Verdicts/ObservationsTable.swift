@@ -28,9 +28,12 @@ final class ObservationsTable {
     }
 
     /// The reports on the buckets that start within `count` tasks from `bucket`, in order.
-    func records(of bucket: TaskKey, count: Int = 1, where isWanted: (_ position: Int) -> Bool = { _ in true }) throws
-        -> [ObservationRecord]
-    {
+    ///
+    /// - Parameter last: no later position is wanted.
+    func records(
+        of bucket: TaskKey, count: Int = 1, upTo last: Int = .max,
+        where isWanted: (_ position: Int) -> Bool = { _ in true }
+    ) throws -> [ObservationRecord] {
         try sql.all(
             "SELECT * FROM observations WHERE bucket BETWEEN ? AND ? ORDER BY bucket, ordinal", bucket,
             bucket.advanced(by: max(1, count) - 1)
@@ -38,7 +41,7 @@ final class ObservationsTable {
             let at: Timestamp = try row[3]
             return try ObservationRecord(
                 bucket: row[0], ordinal: row[1], lease: row[2], at: at,
-                rows: ObservationRow.unpack(row[4], at: at, where: isWanted))
+                rows: ObservationRow.unpack(row[4], at: at, upTo: last, where: isWanted))
         }
     }
 
