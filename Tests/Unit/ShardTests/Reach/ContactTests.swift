@@ -220,6 +220,8 @@ struct ContactTests {
             _ = try world.tally()
             return all() - before
         }
+        // The first page also reads the bucket that the shard then remembers.
+        _ = try statementsForPage()
         let without = try statementsForPage()
         try world.edit("amy", NoteEdit(contacted: true, text: "hello"))
         // Applying so many commands would take too long, so the first tick is copied.
