@@ -70,7 +70,7 @@ struct OverloadTests {
         let three = try ThreeNodes(seed: 1, shards: 3)
         let crowd = try Crowd(in: three, users: 90_000)
         let slow = try three.node("n2")
-        if cause == .disk { slow.diskSlowdown = 200 } else { slow.applyingByte = Self.applyingByte }
+        if cause == .disk { slow.diskSlowdown = 400 } else { slow.applyingByte = Self.applyingByte }
         crowd.grow(to: 100)
         for _ in 0..<30 where !slow.alarms.contains(.atCapacity) { try three.cluster.run(for: .seconds(1)) }
         try three.cluster.run(for: .seconds(3))
