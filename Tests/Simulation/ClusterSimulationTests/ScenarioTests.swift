@@ -321,7 +321,7 @@ struct ScenarioTests {
 
     @Test("a dataset is done only with answers that meet its terms, and every order is carried out")
     func I14_terms() throws {
-        try Seeds.each(2, from: 15_001) { seed in
+        try Seeds.each(2, from: 15_001, failedOnce: [883_234_866]) { seed in
             let steps = try run(.terms, seed: seed, atLeast: Floor(grants: 20, reports: 0)).counters.termSteps
             try Seeds.requireActivity(steps >= 200, "\(steps) steps")
         }

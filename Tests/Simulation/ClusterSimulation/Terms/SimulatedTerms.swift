@@ -123,7 +123,7 @@ final class SimulatedTerms {
         if cluster.counters.termSteps.isMultiple(of: Self.stepsPerGroup) { beginGroup() }
         cluster.counters.termSteps += 1
         let step = draw(Self.steps)
-        awaitsEvents = step == .recheckDataset || step == .revertOrUndo
+        awaitsEvents = [.recheckDataset, .vouch, .revertOrUndo].contains(step)
         switch step {
         case .addDataset: if model.datasets.count < 2 { addDataset() }
         case .recheckDataset: if !model.datasets.isEmpty { recheckDataset(at: draw(Array(model.datasets.indices))) }
