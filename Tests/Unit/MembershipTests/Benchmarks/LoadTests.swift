@@ -60,7 +60,11 @@ struct LoadTests {
             cluster.run(until: start + 90 * SimulatedCluster.second) {
                 cluster.reports.count >= heard + members - 1
             }
-            let informed = cluster.reports[heard...].count { $0.event == .updated(record) }
+            // If the origin refutes a suspicion meanwhile, its update spreads with a later incarnation.
+            let informed = cluster.reports[heard...].count {
+                guard case .updated(let known) = $0.event else { return false }
+                return known.id == record.id && known.application == record.application
+            }
             #expect(informed == members - 1, "seed \(seed)")
             times.append(Double(cluster.now - start) / 1e9)
             cluster.run(seconds: 3)
@@ -70,7 +74,7 @@ struct LoadTests {
 
     @Test("an update reaches everyone although datagrams are lost")
     func lossyUpdates() throws {
-        try Seeds.each(1, from: 1) { seed in
+        try Seeds.each(1, from: 1, failedOnce: [908_279_939]) { seed in
             let times = Distribution(try convergence(members: 50, loss: 10, seed: seed))
             #expect(times.maximum < 90)
         }
