@@ -65,8 +65,6 @@ final class Reputations {
     private let channels: Channels
     private let statuses: TrustStatuses
     private let sql: StatementCache
-    /// The records that were read since they last changed. Each lease asks for its client's, and decoding one is slow.
-    private var cache: [ClientID: Reputation] = [:]
 
     init(_ context: ShardContext, channels: Channels, statuses: TrustStatuses) {
         self.statuses = statuses
@@ -304,12 +302,7 @@ final class Reputations {
     }
 
     private func find(_ client: ClientID) throws -> Reputation? {
-        if let known = cache[client] { return known }
-        if cache.count > Limits.rememberedClients { cache = [:] }
-        cache[client] = try sql.first("SELECT record FROM reputations WHERE client = ?", client) {
-            try $0.record(0) as Reputation
-        }
-        return cache[client]
+        try sql.first("SELECT record FROM reputations WHERE client = ?", client) { try $0.record(0) as Reputation }
     }
 
     private func update(_ client: ClientID, _ change: (inout Reputation) -> Void) throws {
@@ -333,7 +326,6 @@ final class Reputations {
         try sql.run(
             "INSERT OR REPLACE INTO reputations VALUES(?, ?, ?, ?)", client, reputation.reliability.agreement.compared,
             reputation.reliability.agreement.agreed, reputation.encoded())
-        cache[client] = nil
         for shard in context.shards where reputation.roots.status != rootBefore {
             channels.emit(.rootChanged(client: client, reputation.roots.status), to: shard)
         }
