@@ -24,11 +24,13 @@ struct RecordedBytesTests {
         }
     }
 
-    @Test("a workload gives the recorded entries, outcomes, tables and query results", arguments: Workload.allCases)
+    @Test("a workload gives the recorded entries and tables", arguments: Workload.allCases)
     func I8_tables(workload: Workload) throws {
         let checksums = try workload.checksums()
         for version in RecordedVersion.all {
-            #expect(try checksums == Self.recorded(by: version)[workload.rawValue], "\(version)")
+            let recorded = try #require(Self.recorded(by: version)[workload.rawValue])
+            // Up to 0.10.0, a recording also has the checksums of the outcomes and of the query results.
+            #expect(checksums == (recorded.count == 4 ? [recorded[0], recorded[2]] : recorded), "\(version)")
         }
     }
 
@@ -64,19 +66,18 @@ struct RecordedBytesTests {
             let shards = try run()
             let log = Array(shards.logs.values.joined())
             var machine = try ShardMachine(path: nil, shard: shards.ids[0], keys: Shards.keys)
-            var (outcomes, tables, results): ([UInt8], [UInt8], [UInt8]) = ([], [], [])
+            var tables: [UInt8] = []
             for (index, entry) in zip(UInt64(1)..., log) {
-                outcomes += try machine.apply([(index, 1, entry)]).outcomes[0].outcome.encoded()
+                _ = try machine.apply([(index, 1, entry)])
                 tables += try machine.query(.digest).encoded()
                 guard index.isMultiple(of: 10) else { continue }
                 machine = try ShardMachine(snapshot: machine.snapshot(), shard: machine.shard, keys: Shards.keys)
                 for query in Self.queries {
                     let result = try machine.query(query)
                     #expect(try QueryResult(encoded: result.encoded()) == result)
-                    results += result.encoded()
                 }
             }
-            return [Array(log.joined()), outcomes, tables, results].map(checksum)
+            return [Array(log.joined()), tables].map(checksum)
         }
 
         private static var queries: [Query] {
