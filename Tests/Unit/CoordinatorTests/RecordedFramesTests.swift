@@ -78,7 +78,7 @@ struct RecordedFramesTests {
         var lines = try (history() + extremes + [.found(registry), .found(Registry())] + eras(in: registry)).map(entry)
         let ownChecker = ServiceChange(schema: .verdict, settings: [.init(name: .ownChecker, value: 1)])
         lines.append(try entry(.putService(#require(ServiceName("own")), ownChecker)))
-        lines += try (crawlOrders(in: registry) + nextMonth(in: registry)).map(entry)
+        lines += try (crawlOrders(in: registry) + nextMonth(in: registry) + safeDefaults(in: registry)).map(entry)
         for message in try messages(registry) + crawlAnswers + portWarnings {
             #expect("\(try PeerMessage(encoded: message.encoded()))" == "\(message)")
             lines.append(line(message, message.encoded()))
@@ -179,6 +179,23 @@ struct RecordedFramesTests {
         #expect(continued.service(feeder)?.runs.freshSince == now)
         #expect(continued.service(target)?.runs.afterFeeder == 1)
         return [.found(changed), order, .found(continued)]
+    }
+
+    /// The registry after the rise that turns invites and spot checks on, and that of a playground.
+    private func safeDefaults(in registry: Registry) throws -> [RegistryCommand] {
+        var member = try #require(registry.members.first)
+        member.stateVersion = StateVersion.safeDefaults
+        var image = ByteWriter()
+        image.put(registry)
+        image.field(31, true)
+        return try [registry, Registry(encoded: image.bytes)].map { before in
+            var after = before
+            try after.apply(.putSettings(ClusterSettings()))
+            try after.apply(.putMember(member))
+            try after.apply(.raiseStateVersion(StateVersion.safeDefaults))
+            #expect(after.settings.enrollment == (before.isPlayground ? .open : .invite))
+            return .found(after)
+        }
     }
 
     /// Commands whose fields are zero, empty, absent or negative.

@@ -68,7 +68,7 @@ struct PreviousVersionTests {
     func found() {
         let released = [
             "1d2dc0b", "2122aee", "655db8a", "3a332fa", "f487807", "38b482a", "8072633", "25915c2", "a1fddce",
-            "c7d22c1",
+            "c7d22c1", "a7cf783",
         ]
         #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: released))
     }
@@ -149,6 +149,8 @@ private struct Recording: Codable {
         try setClockBackByMistake(in: world)
         try world.shards.configure(#require(ServiceName("own"))) { $0.settings.ownChecker = true }
         try resetClient(in: world)
+        try world.shards.add(["held"])
+        #expect(try !world.shards.lease(readers[0]).isEmpty)
         let entries = log(of: world.shards)
         for (index, entry) in zip(UInt64(1)..., entries) {
             let outcome = try machine.apply([(index, 1, entry)]).outcomes[0].outcome
@@ -156,7 +158,7 @@ private struct Recording: Codable {
             if index == snapshotIndex { try Data(machine.snapshot()).write(to: version.file("shard.db")) }
         }
         let queries = try userQueries + datasetQueries(in: world) + contactQueries(in: world)
-        recording.reads = try (queries + crawlQueries + personalQueries()).map {
+        recording.reads = try (queries + crawlQueries + personalQueries() + leaseQueries(at: world.shards.now)).map {
             Exchange(request: Data($0.encoded()), answer: Data(try machine.query($0).encoded()))
         }
         let encoder = JSONEncoder()
@@ -414,13 +416,20 @@ private struct Recording: Codable {
             .marks(before: Int(UInt32.max), limit: 10), .changes(after: 0), .tallies([id]),
             .standings(of: candidates, in: [id]),
         ]
-        let others: [DatasetQuery] = [.chosenRows(id, [0, 2]), .reach(.offer(readers[0].id, allGroups: true))]
+        let others: [DatasetQuery] = [
+            .chosenRows(id, [0, 2]), .reach(.offer(readers[0].id, allGroups: true)),
+            .rowsWithWaitingContacts(id, from: 0),
+        ]
         return (contacts.map(DatasetQuery.contacts) + others).map { .dataset($0) }
     }
 
     private static var crawlQueries: [Query] {
         [.counts(.followings), .dataset(.askedLists(.followings, asOf: nil, Page(limit: 300)))]
             + ["seed", "wrong"].map { .account(.seed(name($0), .followings)) }
+    }
+
+    private static func leaseQueries(at now: Timestamp) -> [Query] {
+        [.liveLeases(LiveLeaseFilter(at: now), Page(limit: 300)), .lateLeases(at: now, oldest: 10)]
     }
 
     private static func personalQueries() throws -> [Query] {

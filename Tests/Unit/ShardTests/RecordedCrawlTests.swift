@@ -34,8 +34,10 @@ struct RecordedCrawlTests {
         }
     }
 
-    @Test("the first releases with shared deliveries, with passes and with reasons for tasks are recorded")
-    func found() { #expect(Set(Self.versions.map(\.commit)).isSuperset(of: ["25915c2", "a1fddce", "c7d22c1"])) }
+    @Test("the first releases with shared deliveries, passes, reasons for tasks and safe defaults are recorded")
+    func found() {
+        #expect(Set(Self.versions.map(\.commit)).isSuperset(of: ["25915c2", "a1fddce", "c7d22c1", "a7cf783"]))
+    }
 
     @Test("the crawls that the next release will record meet their subjects", arguments: CrawlScenario.allCases)
     func workload(scenario: CrawlScenario) throws { _ = try scenario.run() }

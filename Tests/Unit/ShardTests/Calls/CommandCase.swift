@@ -12,6 +12,14 @@ enum CommandCase: CallCase {
     case addKnown, skipEvents, discovery
     case lapse, release
 
+    private static var confirmingOrder: GrantOrder {
+        var order = GrantOrder(
+            lease: Sample.lease, client: Sample.client, secret: Sample.hash, service: Sample.service, lane: .normal,
+            allowance: 9, home: Sample.shard, slot: Sample.slot, notAfter: Sample.moment, isProven: true)
+        (order.seconds, order.onlyConfirms) = (60, true)
+        return order
+    }
+
     init(_ value: Command) {
         switch value {
         case .configure: self = .configure
@@ -120,7 +128,7 @@ enum CommandCase: CallCase {
                     GrantOrder(
                         lease: lease, client: client, secret: hash, service: Sample.service, lane: $0, allowance: 9,
                         home: shard, slot: slot, notAfter: moment, isProven: $0 == .urgent))
-            }
+            } + [.grant(Self.confirmingOrder)]
         case .fence: [.fence(lease, client: client)]
         case .cancel: [.cancel(lease, client: client)]
         case .report:
@@ -205,7 +213,9 @@ enum EventCase: CallCase {
         case .measured: [.measured(client: Sample.client, Sample.evidence)]
         case .rootChanged: [.rootChanged(client: Sample.client, RootStatus())]
         case .trustChanged:
-            [.trustChanged(client: Sample.client, TrustStatus(isQuarantined: true, trustedFor: [.dmcheck]))]
+            [TrustStatus(isQuarantined: true, trustedFor: [.dmcheck]), Sample.flawless].map {
+                .trustChanged(client: Sample.client, $0)
+            }
         case .graph: [.graph(.listsInUse), .graph(.names([Sample.nameState]))]
         case .account: [.account(.deleted(AccountSample.deletion, users: [1])), .account(.aliasStates([]))]
         case .datasetDropped: [.datasetDropped(DatasetSample.id)]

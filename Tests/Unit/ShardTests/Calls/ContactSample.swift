@@ -41,12 +41,17 @@ enum ContactSample {
         tally.left = 3
         var invalid = AnsweredRow(number: 1, cells: [], answer: nil)
         invalid.facts.filed = contact
+        var withMarks = tally
+        withMarks.waitingMarks = 2
+        var waiting = invalid
+        waiting.facts.waiting = full
         let results: [ContactResult] = [
             .contacts([Contact(), full]), .tallies([DatasetTally(), tally]), .standings([DatasetProgress()]),
             .marks([ContactMark(number: 1, account: accounts[0], at: Sample.moment, author: nil)]),
             .changes(ContactChanges(version: 2, accounts: accounts)),
-            .changes(ContactChanges(version: 0, accounts: nil)),
+            .changes(ContactChanges(version: 0, accounts: nil)), .tallies([withMarks]),
         ]
-        return results.map { .contacts($0) } + [.rows(AnsweredPage(rows: [invalid], next: nil))]
+        let pages: [DatasetResult] = [invalid, waiting].map { .rows(AnsweredPage(rows: [$0], next: nil)) }
+        return results.map { .contacts($0) } + pages
     }
 }

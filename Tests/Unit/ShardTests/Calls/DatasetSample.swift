@@ -25,6 +25,14 @@ enum DatasetSample {
 
     static var terms: DatasetTerms { DatasetTerms(change, at: Sample.moment) }
 
+    private static var paidRecord: DatasetRecord {
+        var record = records[0]
+        record.terms = terms
+        record.terms?.paidMaxAgeSeconds = 30 * 86_400
+        record.rowsWithUnknownFlags = [0, 300]
+        return record
+    }
+
     static var pastQueries: [PastQuery] {
         [
             .users([name("a")], keptIn: id), .states(uids: [1, 900], asOf: nil), .movedRows(id, from: 3),
@@ -130,7 +138,7 @@ enum DatasetSample {
             .rows(AnsweredPage(rows: [AnsweredRow(number: 1, cells: [1], answer: answer)], next: 7)),
             .follows(Listing(items: [piece], next: [1])), .asked(Listing(items: [answer], next: nil)),
             .asked(Listing(items: [member], next: nil)), .askedLists(Listing(items: [list], next: [1])),
-            .askedLists(Listing(items: [entrance], next: nil)),
+            .askedLists(Listing(items: [entrance], next: nil)), .records([paidRecord], hasMore: false),
         ]
     }
 }

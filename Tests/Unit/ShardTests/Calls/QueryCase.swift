@@ -196,7 +196,7 @@ enum QueryResultCase: CallCase {
         case .personalData: [.personalData(PersonalDataResult()), .personalData(PersonalDataSample.result)]
         case .dataset: DatasetSample.results.map { .dataset($0) }
         case .audit: RevertSample.results.map { .audit($0) }
-        case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]
+        case .statistics: [ShardStatistics(), Sample.statistics, Sample.withUnconfirmed].map { .statistics($0) }
         case .appliedIndex: [.appliedIndex(900)]
         case .usedUpBudgets: [.usedUpBudgets([]), .usedUpBudgets([Sample.service, .followings])]
         case .batchNames: [.batchNames(nil), .batchNames(DiscoverySample.batch)]

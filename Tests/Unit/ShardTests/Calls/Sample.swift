@@ -111,6 +111,18 @@ enum Sample {
         }
     }
 
+    static var flawless: TrustStatus {
+        var status = TrustStatus(isQuarantined: false, trustedFor: [.dmcheck])
+        status.isFlawless = true
+        return status
+    }
+
+    static var withUnconfirmed: ShardStatistics {
+        var totals = ShardStatistics()
+        totals.unconfirmed = [UnconfirmedShare(client: client, service: service, users: 300)]
+        return totals
+    }
+
     static var resetClient: ClientRecord {
         var record = clientRecords[0]
         (record.state, record.isReset) = (.unregistered, true)

@@ -11,6 +11,7 @@ enum CrawlScenario: String, CaseIterable {
     case mixed, mixedWithSpotChecks
     case nextMonth, forgottenSeeds, formerTargets, ordersBesideDatasets, seedsInDatasets
     case datasetsWithSpotChecks, datasetsWithRedundancy, vouchedAgreements, takeover
+    case newcomers, newcomersAfterUpgrade
 
     func run() throws -> Shards {
         switch self {
@@ -36,6 +37,8 @@ enum CrawlScenario: String, CaseIterable {
         case .datasetsWithRedundancy: try Self.unconfirmedDatasets { $0.redundancy = 2 }.shards
         case .vouchedAgreements: try Self.vouchedAgreements()
         case .takeover: try Self.takeover().shards
+        case .newcomers: try Self.newcomers(from: StateVersion.newest)
+        case .newcomersAfterUpgrade: try Self.newcomers(from: StateVersion.taskReasons)
         }
     }
 
