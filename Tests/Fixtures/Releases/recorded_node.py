@@ -38,6 +38,8 @@ has_shared_deliveries: bool = version >= [0, 8]
 has_stops: bool = version >= [0, 9]
 # Whether it has state version 15.
 has_reasons: bool = version >= [0, 10]
+# Whether it has state version 16.
+has_safe_defaults: bool = version >= [0, 11]
 
 
 def until(condition):
@@ -54,10 +56,12 @@ def until(condition):
 class Node:
     running = []
 
-    def __init__(self, work, number, *options, clock_error=0, crash_at=""):
+    def __init__(self, work, number, *options, clock_error=0, crash_at="", playground=True):
         self.data, self.port = work / f"n{number}", first_port + 10 * number
         self.url = f"http://127.0.0.1:{self.port}"
         clock = [SHIFTED_CLOCK, str(clock_error)] if clock_error else []
+        if has_safe_defaults:
+            options = (*options, "--playground" if playground else "--no-work")
         self.process = subprocess.Popen(
             [*clock, program, "start", "--data", self.data, "--name", f"n{number}", "--insecure-http", "--http",
              f"127.0.0.1:{self.port}", "--peer", f"127.0.0.1:{self.port + 1}", *options], stdout=subprocess.DEVNULL,
