@@ -19,7 +19,7 @@ extension RealNodes {
             .appending(path: "../../../Fixtures/Releases").standardized.path
         /// Oldest first.
         static let releases =
-            beforeContacts + ["3a332fa", "f487807", "38b482a", "8072633", "25915c2", "a1fddce", "c7d22c1"]
+            beforeContacts + ["3a332fa", "f487807", "38b482a", "8072633", "25915c2", "a1fddce", "c7d22c1", "a7cf783"]
         /// Those in which a dataset knew nothing of marks, of several groups, and of the ticks in other datasets.
         private static let beforeContacts = ["b5d8cf4", "1b3b64f", "84331f4", "2122aee", "655db8a"]
         private static let withContacts = releases.filter { !beforeContacts.contains($0) }
@@ -114,6 +114,34 @@ extension RealNodes {
             #expect([agreed["verdict"], agreed["clients"]] == ["unknown", ["4", "5"]])
             let contacts = try await api.operate(.GET, "/v1/users/uma.example.org/all").json["contacts"].array
             #expect(contacts.map { $0["note"] } == ["zweite Grüße", "pitched"])
+        }
+
+        /// The vouched client 1 has confirmed client 2, and the three results of client 3 wait.
+        @Test(
+            "its cluster keeps invites and spot checks, and a vouched client confirms the results that wait",
+            arguments: releases(with: "defaults.tar.gz"), ["defaults.tar.gz", "defaults.backup.gz"])
+        func safeDefaults(release: String, file: String) async throws {
+            try await unpack(file, of: release)
+            try await serve(keepsDefaults: true) { api in
+                let stranger: JSON = ["screenName": "stranger", "secret": .string(Self.secret)]
+                #expect(try await api.call(.PUT, "/v1/clients/9", body: stranger).slug == "invite-required")
+                let confirmed = try await Self.cells(["verdict", "flags"], of: "datasets/confirmed/rows", at: api)
+                #expect(confirmed == Array(repeating: ["dm", ""], count: 40))
+                #expect(try await api.operate(.GET, "/v1/datasets/waiting").json["done"] == 0)
+
+                let vouched = Self.client(1, at: api)
+                try await eventually("the results that waited are confirmed") {
+                    let grant = try await vouched.call(
+                        .POST, "/v1/leases", ["service": "dmcheck", "onlyConfirm": true])
+                    for lease in grant.json["leases"].array {
+                        let rows: [JSON] = lease.names.map { ["screenName": .string($0), "verdict": "dm"] }
+                        _ = try await vouched.report(lease.id, rows)
+                    }
+                    return try await api.operate(.GET, "/v1/datasets/waiting").json["done"] == 3
+                }
+                let verdict = try await api.operate(.GET, "/v1/users/w1").json["verdicts"][0]
+                #expect(Set(verdict["clients"].array) == ["1", "3"])
+            }
         }
 
         private func expectDataset(_ api: API, hasBluesky: Bool) async throws {
@@ -461,7 +489,8 @@ extension RealNodes {
 
         /// Starts the node. It speaks plain HTTP, because its certificate is not valid by this process's clock.
         func serve(
-            options: [String] = [], beforeRise: ((API) async throws -> Void)? = nil, _ body: (API) async throws -> Void
+            options: [String] = [], keepsDefaults: Bool = false, beforeRise: ((API) async throws -> Void)? = nil,
+            _ body: (API) async throws -> Void
         ) async throws {
             try node.launch(["--insecure-http", "--no-work"] + options, command: program)
             try await node.waitUntilFounded(within: .seconds(30))
@@ -473,7 +502,7 @@ extension RealNodes {
             try await node.wait(until: "of the newest state version", within: .seconds(30)) {
                 try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int == Int(StateVersion.newest)
             }
-            try await undoSafeDefaults(at: api)
+            if !keepsDefaults { try await undoSafeDefaults(at: api) }
             // That is only the registry's version. A shard logs its new version before it logs this digest.
             try await eventually("every shard has that version") {
                 let shards = try await api.operate(.GET, "/v1/cluster?digest=true").json["shards"].array
@@ -483,7 +512,8 @@ extension RealNodes {
             try await body(api)
         }
 
-        /// The upgrade must have turned invites and spot checks on. The recordings were made without them.
+        /// The upgrade must have turned invites and spot checks on. The recordings were made without them, or on a
+        /// playground.
         private func undoSafeDefaults(at api: API) async throws {
             guard try await api.operate(.GET, "/v1/cluster").json["playground"] != true else { return }
             #expect(try await api.operate(.GET, "/v1/settings").json["enrollment"] == "invite")
