@@ -29,7 +29,7 @@ struct RecordedFramesTests {
     @Test("every recorded sample is still written the same, and read back")
     func samples() throws {
         let recorded = try FileManager.default.contentsOfDirectory(atPath: Self.folder.path)
-            .filter { !$0.contains(".") }
+            .filter { FileManager.default.fileExists(atPath: Self.file(of: $0).path) }
             .flatMap { try String(contentsOf: Self.file(of: $0), encoding: .utf8).split(separator: "\n") }
             .map(String.init)
         #expect(recorded.count > 60)

@@ -12,7 +12,7 @@ import Values
 /// `Tests/Fixtures/PreviousVersion/README.md` describes the recording and how to renew it.
 @Suite("This program reads and writes the same bytes as the previous version")
 struct PreviousVersionTests {
-    @Test("the recorded log gives the recorded outcomes, digests and query results", arguments: RecordedVersion.all)
+    @Test("the recorded log gives the recorded digests, and a served version's answers", arguments: RecordedVersion.all)
     func I8_replaysTheLog(version: RecordedVersion) throws {
         try replay(version, on: Recording.machine(path: nil))
     }
@@ -32,7 +32,7 @@ struct PreviousVersionTests {
     @Test(
         "a snapshot keeps the previous layout until the state version rises, so the previous version can open it",
         .longComputation,
-        arguments: RecordedVersion.all)
+        arguments: RecordedVersion.served)
     func layoutWaitsForTheStateVersion(version: RecordedVersion) throws {
         func layout(_ image: [UInt8]) throws -> (version: Int64, tables: Int64) {
             let file = try Connection(image: image)
@@ -47,21 +47,25 @@ struct PreviousVersionTests {
         #expect(try layout(machine.snapshot()) == recorded)
     }
 
+    @Test("a sample of every command is read, and written again unchanged", arguments: RecordedVersion.all)
+    func commands(version: RecordedVersion) throws { try check(Recording.load(version).commands, Command.self) }
+
     @Test(
-        "a sample of every message between nodes is read, and written again unchanged", arguments: RecordedVersion.all)
+        "a sample of every other message between nodes is read, and written again unchanged",
+        arguments: RecordedVersion.served)
     func messages(version: RecordedVersion) throws {
         let recording = try Recording.load(version)
-        func check<Message: Coded>(_ samples: [Data], _ type: Message.Type) throws {
-            #expect(!samples.isEmpty)
-            for sample in samples {
-                let message = try Message(encoded: Array(sample))
-                #expect(Data(message.encoded()) == sample, "\(message)")
-            }
+        try check(recording.outcomes ?? [], Outcome.self)
+        try check(recording.queries ?? [], Query.self)
+        try check(recording.results ?? [], QueryResult.self)
+    }
+
+    private func check<Message: Coded>(_ samples: [Data], _ type: Message.Type) throws {
+        #expect(!samples.isEmpty)
+        for sample in samples {
+            let message = try Message(encoded: Array(sample))
+            #expect(Data(message.encoded()) == sample, "\(message)")
         }
-        try check(recording.commands, Command.self)
-        try check(recording.outcomes, Outcome.self)
-        try check(recording.queries, Query.self)
-        try check(recording.results, QueryResult.self)
     }
 
     @Test("all versions are recorded")
@@ -71,6 +75,7 @@ struct PreviousVersionTests {
             "c7d22c1", "a7cf783",
         ]
         #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: released))
+        #expect(RecordedVersion.served.last?.commit == released.last)
     }
 
     @Test("record this version", .enabled(if: RecordedVersion.new != nil))
@@ -80,10 +85,12 @@ struct PreviousVersionTests {
 
     private func replay(_ version: RecordedVersion, on machine: ShardMachine) throws {
         let recording = try Recording.load(version)
+        let comparesOutcomes = version.isServed
         try #require(recording.log.count > machine.appliedIndex && !recording.reads.isEmpty)
         for (index, entry) in zip(UInt64(1)..., recording.log) where index > machine.appliedIndex {
             let command = try CommandEnvelope(encoded: Array(entry.request)).command
             let outcome = try machine.apply([(index, 1, Array(entry.request))]).outcomes[0].outcome
+            guard comparesOutcomes || command == .digest else { continue }
             try #require(Data(outcome.encoded()) == entry.answer, "entry \(index): \(command) gave \(outcome)")
         }
         for read in recording.reads {
@@ -102,8 +109,12 @@ struct RecordedVersion {
         .appending(path: "../Fixtures/PreviousVersion")
     static let all = ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? [])
         .filter { !$0.contains(".") }.sorted().map(Self.init)
+    static let served = all.filter(\.isServed)
     /// The one that this run is to record.
     static let new = ProcessInfo.processInfo.environment["DMCHECK_RECORD"].map(Self.init)
+
+    /// Whether its nodes serve beside this program's. Only then do its answers matter, and its folder has their checksums.
+    var isServed: Bool { FileManager.default.fileExists(atPath: file("checksums.json").path) }
 
     func file(_ name: String) -> URL { Self.folder.appending(path: "\(commit)/\(name)") }
 }
@@ -117,12 +128,13 @@ private struct Recording: Codable {
 
     /// Entries with their outcomes. Digest entries at regular intervals show where a difference begins.
     var log: [Exchange] = []
-    /// Queries with their results after the last entry.
+    /// Queries with their results after the last entry. A version that is not served has only the digest.
     var reads: [Exchange] = []
     var commands = CommandCase.allSamples.map { Data($0.encoded()) }
-    var outcomes = OutcomeCase.allSamples.map { Data($0.encoded()) }
-    var queries = QueryCase.allSamples.map { Data($0.encoded()) }
-    var results = QueryResultCase.allSamples.map { Data($0.encoded()) }
+    /// These three are `nil` for a version that is not served.
+    var outcomes: [Data]? = OutcomeCase.allSamples.map { Data($0.encoded()) }
+    var queries: [Data]? = QueryCase.allSamples.map { Data($0.encoded()) }
+    var results: [Data]? = QueryResultCase.allSamples.map { Data($0.encoded()) }
 
     static func machine(path: String?) throws -> ShardMachine {
         try ShardMachine(path: path, shard: #require(ShardID(rawValue: 1)), keys: Shards.keys)

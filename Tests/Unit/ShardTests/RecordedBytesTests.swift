@@ -16,7 +16,7 @@ struct RecordedBytesTests {
         try JSONDecoder().decode(Checksums.self, from: Data(contentsOf: version.file("checksums.json")))
     }
 
-    @Test("the samples of each message have the recorded bytes", arguments: RecordedVersion.all)
+    @Test("the samples of each message have the recorded bytes", arguments: RecordedVersion.served)
     func messages(version: RecordedVersion) throws {
         let samples = Self.samples
         for (name, checksums) in try Self.recorded(by: version) where Workload(rawValue: name) == nil {
@@ -27,10 +27,8 @@ struct RecordedBytesTests {
     @Test("a workload gives the recorded entries and tables", arguments: Workload.allCases)
     func I8_tables(workload: Workload) throws {
         let checksums = try workload.checksums()
-        for version in RecordedVersion.all {
-            let recorded = try #require(Self.recorded(by: version)[workload.rawValue])
-            // Up to 0.10.0, a recording also has the checksums of the outcomes and of the query results.
-            #expect(checksums == (recorded.count == 4 ? [recorded[0], recorded[2]] : recorded), "\(version)")
+        for version in RecordedVersion.served {
+            #expect(try checksums == Self.recorded(by: version)[workload.rawValue], "\(version)")
         }
     }
 

@@ -24,13 +24,15 @@ struct RecordedCrawlTests {
         FileManager.default.fileExists(atPath: $0.file(file).path)
     }
 
-    @Test("every entry gives the recorded outcome, and so the recorded digests", arguments: versions)
+    @Test("the logs give the recorded digests, and a served version's outcomes", arguments: versions)
     func I8_replays(version: RecordedVersion) throws {
         let recording = try Self.load(version)
         try #require(!recording.isEmpty)
         for (scenario, logs) in recording.sorted(by: { $0.key < $1.key }) {
             try #require(logs.count > 1)
-            for (place, log) in logs.enumerated() { try replay(log, of: scenario, in: ShardID(index: place)) }
+            for (place, log) in logs.enumerated() {
+                try replay(log, of: scenario, in: ShardID(index: place), onlyDigests: !version.isServed)
+            }
         }
     }
 
@@ -74,11 +76,12 @@ struct RecordedCrawlTests {
     }
 
     /// Stops at the first difference. For a digest, its cause is among the entries since the one before.
-    private func replay(_ log: [Entry], of scenario: String, in shard: ShardID) throws {
+    private func replay(_ log: [Entry], of scenario: String, in shard: ShardID, onlyDigests: Bool) throws {
         let machine = try ShardMachine(path: nil, shard: shard, keys: Shards.keys)
         var lastDigest = 0
         for (index, entry) in zip(1..., log) {
             let outcome = try machine.apply([(UInt64(index), 1, Array(entry.command))]).outcomes[0].outcome
+            if onlyDigests, try CommandEnvelope(encoded: Array(entry.command)).command != .digest { continue }
             guard Data(outcome.encoded()) == entry.outcome else {
                 let commands = try log[lastDigest..<index].map { try CommandEnvelope(encoded: Array($0.command)) }
                 let names = commands.map { "\($0.command)".prefix(40) }.joined(separator: "\n")
@@ -87,5 +90,6 @@ struct RecordedCrawlTests {
             }
             if case .digest = outcome { lastDigest = index }
         }
+        #expect(lastDigest > 0, "\(scenario), shard \(shard) has no digest")
     }
 }
