@@ -54,7 +54,7 @@ public struct Stats: Model {
     @Field(.valid(.clientState)) public var clientsByState: [String: Int] = [:]
     /// Live leases.
     public var leasesLive = 0
-    /// Those of which half of the time has passed without a report; `nil` until every node runs 0.11.0 or later.
+    /// Those of which half of the time has passed without a report.
     public var leasesSlow: Int?
     /// The recent rate of granted leases.
     public var grantsPerSecond = 0.0
@@ -76,7 +76,7 @@ public struct Stats: Model {
     package static let schemaName = "Statistics"
     package static let schemaNote =
         "the figures per user: of the node that answers, since it started; "
-        + "leasesSlow: half of their time has passed without a report; absent until every node runs 0.11.0 or later"
+        + "leasesSlow: half of their time has passed without a report"
     package init() {}
 }
 

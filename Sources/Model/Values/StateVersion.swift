@@ -9,7 +9,7 @@ package enum StateVersion {
     package static let newest: UInt32 = 16
     /// The floor: the version of the preceding release. Older data still opens, but until the version has risen to this one,
     /// a node takes only the calls that let an operator finish the upgrade or take a backup.
-    package static let oldestServed: UInt32 = 15
+    package static let oldestServed: UInt32 = 16
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -75,8 +75,6 @@ package enum StateVersion {
     package static let openRequests: UInt32 = 16
     /// From this version on, a checker of one's own changes no dataset's table, and a dataset's list continues no crawl.
     package static let separateJobs: UInt32 = 16
-    /// Added the queries about all live leases of a shard.
-    package static let liveLeases: UInt32 = 16
     /// From this version on, waiting tasks stay while `service discover` goes over the stored lists.
     package static let keptTasks: UInt32 = 16
 }

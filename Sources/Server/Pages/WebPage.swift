@@ -75,8 +75,8 @@ package struct WorkTotals: Sendable {
     let stats: Stats
     let services: [(name: ServiceName, counts: Counts)]
     let shards: [ShardWork]
-    /// The oldest first; `nil` during an upgrade.
-    let oldestLeases: [LiveLease]?
+    /// The oldest first.
+    let oldestLeases: [LiveLease]
     /// Those that answer the question `dm`.
     let servicesOfDM: [ServiceName]
     /// Rows written, changed and deleted for each user checked.
@@ -86,7 +86,7 @@ package struct WorkTotals: Sendable {
 
     package init(
         stats: Stats, services: [(name: ServiceName, counts: Counts)], shards: [ShardWork],
-        oldestLeases: [LiveLease]?, servicesOfDM: [ServiceName], rowsPerUser: Double, knowsGrantRate: Bool
+        oldestLeases: [LiveLease], servicesOfDM: [ServiceName], rowsPerUser: Double, knowsGrantRate: Bool
     ) {
         (self.stats, self.services, self.servicesOfDM, self.rowsPerUser) = (stats, services, servicesOfDM, rowsPerUser)
         (self.shards, self.oldestLeases, self.knowsGrantRate) = (shards, oldestLeases, knowsGrantRate)

@@ -327,19 +327,6 @@ struct ScenarioTests {
         }
     }
 
-    @Test("the same checks find both kinds of fault in the rules of release 0.10.0")
-    func oldTermsAreFound() throws {
-        var scenario = Scenario.terms
-        (scenario.nodes, scenario.failures) = (1, FailureMix())
-        scenario.design.stateVersion = StateVersion.openRequests - 1
-        var missing = ["I14", "I26: the order"]
-        for seed in UInt64(1)...30 where !missing.isEmpty {
-            let violations = try scenario.run(seed: seed).violations
-            missing.removeAll { rule in violations.contains { $0.hasPrefix(rule) } }
-        }
-        #expect(missing == [])
-    }
-
     /// The outreach itself fails unless it has compared a whole season.
     @Test("members, canWrite, changes, notes and marks are the model's after each month, among failures")
     func outreach() throws {

@@ -66,6 +66,17 @@ struct RaisingTests {
         #expect(Set(configured.map(\.shard)).count == 2)
     }
 
+    /// A call as the version after the floor would add it.
+    private struct NewerCall<Call: CoordinatorCall>: CoordinatorCall {
+        let call: Call
+
+        func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Call.Answer> {
+            var plan: Plan<Call.Answer> = call.plan(for: caller, in: cluster)
+            plan.needs = Needs(version: StateVersion.oldestServed + 1)
+            return plan
+        }
+    }
+
     @Test("above the floor, a newer feature is refused as a conflict")
     func newerFeature() throws {
         var design = ClusterDesign()
@@ -75,9 +86,7 @@ struct RaisingTests {
         let deletion = UserDeletionCall(name: try #require(ScreenName("ann")))
         #expect(try node.answer(to: deletion.by(.node))?.isDone == true)
 
-        var order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 0, key: nil)
-        order.onlyConfirms = true
-        let answer = try node.answer(to: order.by(.client(ClientID(rawValue: 1), .simulated(2))))
+        let answer = try node.answer(to: NewerCall(call: deletion).by(.node))
         #expect(answer?.refusal == .conflict("this request needs the new program on every node; finish the upgrade"))
     }
 

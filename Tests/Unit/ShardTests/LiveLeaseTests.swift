@@ -85,10 +85,4 @@ struct LiveLeaseTests {
         _ = try shards.query(.lateLeases(at: shards.now, oldest: 10))
         #expect(shards[1].statements - before < 30)
     }
-
-    @Test("a node of 0.10.0, whose state version is 15, is never asked")
-    func version() {
-        #expect(Query.liveLeases(LiveLeaseFilter(at: shards.now), Page(limit: 1)).needs.version == 16)
-        #expect(Query.lateLeases(at: shards.now, oldest: 0).needs.version == 16)
-    }
 }

@@ -136,10 +136,6 @@ struct CheckCrew: Sendable {
     /// the rows are uploaded, because their buckets are formed as they arrive.
     static func prepare(for plan: CheckPlan, socket: String) async throws {
         try await ClusterClient.with(ClusterClient(nodes: [NodeAddress(socket: socket)])) { client in
-            // The rise of the state version would overwrite these settings in the saved work of an earlier release.
-            while try await client.send(.cluster()).stateVersion < StateVersion.newest {
-                try await Task.sleep(for: .milliseconds(20))
-            }
             _ = try await client.send(
                 .changeSettings(
                     .object([

@@ -77,7 +77,7 @@ package struct Plan<Answer: Sendable> {
     /// The role that the caller needs; `nil` if the call is open to anyone.
     let role: Role?
     let work: Work
-    var needs: Needs = Needs()
+    package var needs: Needs = Needs()
 
     init<Steps: Operation>(
         _ operation: Steps, as role: Role? = .operator, needs: Needs = Needs(), unless refusal: Refusal? = nil

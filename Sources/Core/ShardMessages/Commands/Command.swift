@@ -137,13 +137,12 @@ extension Command {
         case .revert, .undoRevert: Needs(pendingEvents: true)
         case .addKnown(_, let service), .graph(.discover(let service)), .graph(.forgetSeed(_, let service)):
             Needs(service: service)
-        case .graph(.endWalk): Needs(version: StateVersion.keptTasks)
         case .dataset(let command): Needs(version: command.stateVersion)
         case .register, .report, .deleteUser, .graph(.block), .graph(.remove), .graph(.adopt), .skipEvents, .inboxes,
             .outboxesDelivered, .discovery, .vouch, .deleteAccount, .adoptDeletion, .configure, .digest, .jobStep,
             .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted, .fault, .touch, .beginUnregister,
             .slotCancelled, .finishUnregister, .quarantine, .reinstate, .keepSources, .grant, .fence, .cancel, .renew,
-            .giveBack, .lapse, .release:
+            .giveBack, .lapse, .release, .graph(.endWalk):
             Needs()
         }
     }

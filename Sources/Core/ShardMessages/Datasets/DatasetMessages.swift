@@ -195,8 +195,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .asked(let service, _, _), .askedLists(let service, _, _): Needs(service: service)
         // A backup lists the datasets.
         case .all: .belowFloor(since: StateVersion.datasets)
-        case .named, .progress, .rows, .figures, .reach, .chosenRows: Needs()
-        case .rowsWithWaitingContacts: Needs(version: StateVersion.safeDefaults)
+        case .named, .progress, .rows, .figures, .reach, .chosenRows, .rowsWithWaitingContacts: Needs()
         case .contacts(let query): query.needs
         }
     }

@@ -16,7 +16,6 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     /// The generation that an unregistration would end, or a refusal. A client may repeat the call while it is ending.
     case mayUnregister(ClientID, by: EndingCause)
     case client(ClientID)
-    /// A shard of an older program ignores the filter, so the caller applies it too.
     case clients(Page, ClientFilter? = nil)
     case activity(ClientID, from: Timestamp?, to: Timestamp?, Page)
     /// The client's open slots.
@@ -328,13 +327,13 @@ extension Query {
         case .counts(let service), .export(let service, _), .account(.seed(_, let service)),
             .audit(.origin(_, let service, _)):
             Needs(service: service)
-        case .liveLeases(let filter, _): Needs(version: StateVersion.liveLeases, service: filter.service)
-        case .lateLeases: Needs(version: StateVersion.liveLeases)
+        case .liveLeases(let filter, _): Needs(service: filter.service)
         case .dataset(let query): query.needs
         case .past(let query): query.needs
         case .user, .events, .personalData, .appliedIndex, .batchNames, .standings, .usedUpBudgets, .mayGrant, .job,
             .account, .audit, .relations, .authenticate, .mayLease, .mayRegister, .mayUnregister, .clients, .slots,
-            .openWork, .lease, .mayRenew, .mayReport, .leaseAsGranted, .leases, .outbox, .statistics, .digest:
+            .openWork, .lease, .mayRenew, .mayReport, .leaseAsGranted, .leases, .outbox, .statistics, .digest,
+            .lateLeases:
             Needs()
         }
     }

@@ -10,9 +10,9 @@ package struct DatasetUpload: Sendable {
     /// Passes all rows to its argument. A row that is `nil` is left out, and the others keep their numbers.
     package typealias Rows = (_ take: ([TableRow?]) async throws -> Void) async throws -> TableLayout
 
-    /// The same for a source that needs to know the state version in force, and the dataset that is replaced.
+    /// The same for a source that needs to know the dataset that is replaced.
     private typealias Source = (
-        _ version: UInt32, _ replaced: DatasetRecord?, _ take: @escaping ([UploadRow?]) async throws -> Void
+        _ replaced: DatasetRecord?, _ take: @escaping ([UploadRow?]) async throws -> Void
     ) async throws -> TableLayout
 
     /// The interval of an upload's keep-alive. The catalog's timeout is far longer.
@@ -48,7 +48,7 @@ package struct DatasetUpload: Sendable {
     where Chunks.Element == [UInt8] {
         try await store(
             with: access, paidMaxAge: Self.paidMaxAgeSeconds,
-            from: { version, replaced, take in
+            from: { replaced, take in
                 var choices: ReadingChoices = self.choices
                 choices.renewsGroups = (keepsGroup ? replaced?.terms?.group : settings.group)?.areSeveral == true
                 let options = ReadingOptions(
@@ -64,7 +64,7 @@ package struct DatasetUpload: Sendable {
                         try contacts
                         ?? ContactImport(
                             of: layout, contactedColumn: contactedColumn, replacing: replaced, inheriting: inherited,
-                            version: version, with: access)
+                            with: access)
                     try await take(contacts?.add(rows, of: layout) ?? [])
                 }
                 guard hasAccount else { throw TableError.noAccount(in: layout) }
@@ -83,7 +83,7 @@ package struct DatasetUpload: Sendable {
     {
         try await store(
             with: access, paidMaxAge: nil,
-            from: { _, _, take in
+            from: { _, take in
                 try await rows { batch in try await take(batch.map { row in row.map { UploadRow($0) } }) }
             })
     }
@@ -91,13 +91,14 @@ package struct DatasetUpload: Sendable {
     private func store(with access: DatasetAccess, paidMaxAge: Int?, from source: Source) async throws -> (
         hasReplaced: Bool, notes: ReadingNotes
     ) {
-        let stateVersion: UInt32 = try await access.run(RegistryReadCall(), patiently: false).stateVersion
+        // A cluster that does not serve says so at once, because the later calls would wait for it.
+        _ = try await access.run(RegistryReadCall(), patiently: false)
         let old: DatasetRecord? = replaces ? try await access.existingRecord(named: name) : nil
         let now: Timestamp = access.environment.now()
         var terms: DatasetTerms =
             old?.terms?.replaced(by: settings, of: old?.id, keepingGroup: keepsGroup, at: now)
             ?? DatasetTerms(settings, at: now)
-        if old == nil, stateVersion >= StateVersion.safeDefaults { terms.paidMaxAgeSeconds = paidMaxAge }
+        if old == nil { terms.paidMaxAgeSeconds = paidMaxAge }
         let owners: RowOwners = try await RowOwners(under: terms, replacing: old?.id, with: access)
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
             throw Refusal.internalError("an upload got no id")
@@ -116,7 +117,7 @@ package struct DatasetUpload: Sendable {
             var record = DatasetRecord(id: id, name: name)
             var count: Int = 0
             var titles: [String] = []
-            layout = try await source(stateVersion, old) { rows in
+            layout = try await source(old) { rows in
                 var numbered: [DatasetRow] = try zip(count..., rows).compactMap { number, row in
                     guard var row else { return nil }
                     try row.cells.keep(groups: row.groups, in: &titles)

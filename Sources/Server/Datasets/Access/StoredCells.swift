@@ -61,18 +61,11 @@ struct StoredCells: Hashable, PackedRecord {
         mergedValues = values
     }
 
-    /// - Throws: during an upgrade, if the row has a flag that older nodes would ignore.
-    mutating func keepRemarks(about row: TableRow, version: UInt32) throws(Refusal) {
+    mutating func keepRemarks(about row: TableRow) {
         let found = Remarks(
             hasUnprovenID: row.hasUnprovenID, isContactedElsewhere: row.lasting.marks.contains(.contactedElsewhere),
             words: row.lasting.words, unknownFlag: row.unknownFlag, line: row.unknownFlag == nil ? 0 : row.line)
         guard found != Remarks() else { return }
-        guard version >= StateVersion.safeDefaults else {
-            guard found.isContactedElsewhere || found.unknownFlag != nil else { return }
-            throw .conflict(
-                "the cluster has nodes of an earlier release, which would ignore the flags of row \(row.line); "
-                    + "upgrade them first")
-        }
         look = look ?? RowLook()
         isDoubtful = isDoubtful ?? false
         mergedValues = mergedValues ?? []

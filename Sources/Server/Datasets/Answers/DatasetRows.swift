@@ -59,10 +59,7 @@ package struct DatasetRows: Sendable {
     }
 
     /// The next rows that have ``AnswerRow/filed``; `nil` after the last. Their ids are not judged.
-    ///
-    /// - Parameter version: the state version in force. During an upgrade, all rows must be read to find them.
-    mutating func nextWithWaitingContacts(version: UInt32) async throws -> [Row]? {
-        guard version >= StateVersion.safeDefaults else { return try await nextPage()?.filter { $0.row.filed != nil } }
+    mutating func nextWithWaitingContacts() async throws -> [Row]? {
         guard let first = position else { return nil }
         let page: AnsweredPage = try await access.run(QueryCall.rowsWithWaitingContacts(of: record.id, from: first))
         position = page.next

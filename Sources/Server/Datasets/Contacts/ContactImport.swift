@@ -19,8 +19,6 @@ final class ContactImport {
     /// The dataset that is replaced, to whose notes the file's are added.
     private let replaced: DatasetRecord?
     private let now: Timestamp
-    /// The state version in force.
-    private let version: UInt32
     private let inherited: WaitingContacts?
     private let waiting: StatementCache?
     private var lastReleased: Int = 0
@@ -31,12 +29,11 @@ final class ContactImport {
 
     init(
         of layout: TableLayout, contactedColumn: String?, replacing replaced: DatasetRecord?,
-        inheriting inherited: WaitingContacts?, version: UInt32, with access: DatasetAccess
+        inheriting inherited: WaitingContacts?, with access: DatasetAccess
     ) throws {
         self.access = access
         self.replaced = replaced
         self.inherited = inherited
-        self.version = version
         columns = try ContactColumns(of: layout, contactedColumn: contactedColumn)
         headings = layout.headings
         now = access.environment.now()
@@ -62,7 +59,7 @@ final class ContactImport {
         }
         let read: [UploadRow] = try rows.map { row in
             var upload = try UploadRow(row, contact: contact(in: row))
-            try upload.cells.keepRemarks(about: row, version: version)
+            upload.cells.keepRemarks(about: row)
             return upload
         }
         guard let waiting else { return counted(read) }

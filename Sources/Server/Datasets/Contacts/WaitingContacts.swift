@@ -64,9 +64,8 @@ extension DatasetAccess {
     func forEachWaitingContact(in record: DatasetRecord, _ body: (AccountAnswer, FiledContact) throws -> Void)
         async throws
     {
-        let version: UInt32 = try await run(RegistryReadCall(), patiently: false).stateVersion
         var rows = DatasetRows(of: record, contacts: .omitted, with: self)
-        while let page = try await rows.nextWithWaitingContacts(version: version) {
+        while let page = try await rows.nextWithWaitingContacts() {
             for (_, row) in page {
                 if let answer = row.answer, let contact = row.filed { try body(answer, contact) }
             }

@@ -39,8 +39,7 @@ package struct VolunteerAccess: Sendable {
 
     /// Whether a service with spot checks has work that the platform's checker can do. It asks no other node.
     package func hasSampledWork(on platform: Platform) async -> Bool {
-        guard let registry = environment.registry(), registry.stateVersion >= StateVersion.safeDefaults,
-            let services = try? await environment.performer.run(ServicesWithWorkCall(), for: .node)
+        guard let services = try? await environment.performer.run(ServicesWithWorkCall(), for: .node)
         else { return false }
         return services.contains { $0.platform == platform && $0.settings.trust == .sampled && !$0.settings.ownChecker }
     }

@@ -40,9 +40,7 @@ struct LeaseSections {
     func oldest(_ totals: WorkTotals) async -> HTML {
         guard visit.source.maySeeNames, totals.stats.leasesLive > 0 else { return "" }
         let title: String = "The oldest leases"
-        guard let leases = totals.oldestLeases else {
-            return .section(title, id: "leases", .note("They are shown when every node is upgraded."))
-        }
+        let leases: [LiveLease] = totals.oldestLeases
         let names: VolunteerNames = await VolunteerNames(leases.map(\.client), visit)
         let hidden: Int = totals.stats.leasesLive - leases.count
         let more: HTML =

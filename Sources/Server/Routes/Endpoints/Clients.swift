@@ -66,9 +66,7 @@ extension Endpoints {
         guard states != nil || onlySanctioned else { return try await call.list(.clients) }
         let areSanctions: Bool = states?.allSatisfy { $0 == .throttled || $0 == .quarantined } ?? false
         let filter: ClientFilter? = onlySanctioned || areSanctions ? .sanctioned : nil
-        func isWanted(_ client: ClientRecord) -> Bool {
-            states?.contains(client.state) != false && filter?.includes(client) != false
-        }
+        func isWanted(_ client: ClientRecord) -> Bool { states?.contains(client.state) != false }
 
         var found: [ClientRecord] = []
         var next = PageRequest(cursor: call.page.cursor, limit: CommonLimits.pageItems)

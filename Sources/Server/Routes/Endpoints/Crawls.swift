@@ -13,7 +13,7 @@ extension Endpoints {
         if hasRuns || operation.olderThanSeconds != nil {
             let order = try await call.run(
                 SteerCrawlCall(.discover, of: operation.name, olderThanSeconds: operation.olderThanSeconds))
-            if order.isEverywhere, operation.olderThanSeconds == nil, registry.stateVersion >= StateVersion.keptTasks {
+            if order.isEverywhere, operation.olderThanSeconds == nil {
                 try await endWalk(of: operation.name, call)
             }
         } else {

@@ -204,7 +204,7 @@ extension ShardCounts {
 }
 
 extension Stats {
-    init(_ report: StatisticsReport, late: [LateLeases]?) {
+    init(_ report: StatisticsReport, late: [LateLeases]) {
         self.init()
         let totals = report.statistics.totals
         let tasks = totals.tasks
@@ -213,7 +213,7 @@ extension Stats {
         tasksByState["deleted"] = tasks.deleted
         clientsByState = totals.clients.reduce(into: [:]) { $0[$1.state.rawValue] = $1.count }
         leasesLive = totals.leasesLive
-        leasesSlow = late?.reduce(0) { $0 + $1.slow }
+        leasesSlow = late.reduce(0) { $0 + $1.slow }
         grantsPerSecond = report.grantsPerSecond ?? 0
         resultsPerSecond = report.resultsPerSecond
         node = report.node

@@ -18,11 +18,8 @@ extension Endpoints {
         ]
     }
 
-    /// One for each shard, in their order; `nil` while a node of the previous release may lead one.
-    func lateLeases(_ report: StatisticsReport, oldest: Int, _ call: Call) async throws -> [LateLeases]? {
-        guard let registry = environment.registry(), registry.stateVersion >= StateVersion.liveLeases else {
-            return nil
-        }
+    /// One for each shard, in their order.
+    func lateLeases(_ report: StatisticsReport, oldest: Int, _ call: Call) async throws -> [LateLeases] {
         guard report.statistics.totals.leasesLive > 0 else {
             return report.statistics.shards.map { _ in LateLeases(slow: 0, oldest: []) }
         }

@@ -115,18 +115,18 @@ private struct LocalAPI: PageSource {
             counts.waitingFor = reasons?.sentences(for: part.service)
             return (part.service, counts)
         }
-        let late: [LateLeases]? = try await asProblem {
+        let late: [LateLeases] = try await asProblem {
             try await endpoints.lateLeases(report, oldest: oldestLeases, call)
         }
         let shards: [ShardWork] = report.statistics.shards.enumerated().map { index, tasks in
             ShardWork(
                 id: ShardID(index: index).description, waiting: tasks.pending + tasks.bucketed, leased: tasks.leased,
-                slow: late?[index].slow ?? 0)
+                slow: late[index].slow)
         }
-        let oldest: [LiveLeaseRecord]? = late?.flatMap(\.oldest).sorted { $0.timing.grantedAt < $1.timing.grantedAt }
+        let oldest: [LiveLeaseRecord] = late.flatMap(\.oldest).sorted { $0.timing.grantedAt < $1.timing.grantedAt }
         return WorkTotals(
             stats: Stats(report, late: late), services: services, shards: shards,
-            oldestLeases: oldest?.prefix(oldestLeases).map { LiveLease($0, at: report.now) },
+            oldestLeases: oldest.prefix(oldestLeases).map { LiveLease($0, at: report.now) },
             servicesOfDM: endpoints.targetServices(nil).all, rowsPerUser: report.perUser(report.store.rows),
             knowsGrantRate: report.grantsPerSecond != nil)
     }

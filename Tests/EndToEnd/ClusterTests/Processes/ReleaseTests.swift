@@ -312,7 +312,7 @@ extension RealNodes {
             try await eventually("the recovered groups have leaders") {
                 (try? await api.operate(.GET, "/v1/cluster"))?.json["healthy"] == true
             }
-            let isBelowFloor = !Self.releases.drop(while: { $0 != "c7d22c1" }).contains(release)
+            let isBelowFloor = release != Self.releases.last
             let rows = try await api.withoutRetries.operate(.GET, "/v1/datasets/saved/rows")
             #expect(rows.status == (isBelowFloor ? 503 : 200))
             #expect(rows.text.contains("upgrade waits for n7") == isBelowFloor, "\(rows.text)")

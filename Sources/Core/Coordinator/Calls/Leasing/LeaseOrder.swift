@@ -31,11 +31,7 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
     }
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<LeaseAnswer> {
-        var plan: Plan<LeaseAnswer> = .client(caller) {
-            LeaseExchange(client: $0, home: cluster.home(of: $0), secret: $1, order: self)
-        }
-        if onlyConfirms { plan.needs = Needs(version: StateVersion.safeDefaults) }
-        return plan
+        .client(caller) { LeaseExchange(client: $0, home: cluster.home(of: $0), secret: $1, order: self) }
     }
 
     func bucketSize(in node: NodeContext) -> Int { node.registry.service(service)?.settings.bucketSize ?? 1 }
