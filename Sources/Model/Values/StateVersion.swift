@@ -60,8 +60,6 @@ package enum StateVersion {
     package static let sharedDeliveries: UInt32 = 13
     /// From this version on, the leader of a list's shard looks its names up, and only those that need a change are logged.
     package static let discoveryPasses: UInt32 = 14
-    /// From this version on, a shard can be asked whether it has work for a client, before anything is logged.
-    package static let grantPreviews: UInt32 = 14
     /// From this version on, a task records who has asked for it, and is withdrawn when no reason for it is left. Added
     /// next month's crawl, and forgetting a seed.
     package static let taskReasons: UInt32 = 15

@@ -126,8 +126,9 @@ final class ClientStore {
         var record = client.record(at: context.now)
         record.reliability = try reputations.reliability(of: client.id)
         record.isVouched = try record.reliability != nil && reputations.isVouched(client.id)
+        // A registration in an older log comes before the table of these names.
         if context.version.includes(.roots) { record.displayName = try clients.displayName(of: client.id) }
-        record.isReset = client.status == .reset && context.version.includes(number: StateVersion.personalData)
+        record.isReset = client.status == .reset
         record.isAgreementSecret = context.configuration.services.contains(where: isMeasuring)
         return record
     }

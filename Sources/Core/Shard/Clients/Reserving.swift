@@ -39,7 +39,7 @@ extension ClientStore {
         var answer = ReserveAnswer(cap: cap, outstanding: outstanding, slots: [])
         answer.isProven = client.isProven
         answer.isByID = client.capability.byID
-        answer.isVouched = context.version.includes(.grantPreviews) && reputations.isRoot(client.id)
+        answer.isVouched = reputations.isRoot(client.id)
         let claim = Claim(reservation: reservation, client: client, service: service, openSlots: open, answer: answer)
         if let key = reservation.key, let known = try earlierRequest(key, of: client.id) {
             guard !reservation.continues else { return continuing(claim) }

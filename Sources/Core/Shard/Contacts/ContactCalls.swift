@@ -89,6 +89,7 @@ struct ContactCalls: UsesUsers, UsesDatasets, UsesGraph {
     /// For each of these users, the ticks and marks that its rows have while they wait for an id. They hold for its
     /// other rows at once.
     func waitingContacts(of rowUsers: [UserRow?], seenFrom part: DatasetPart) throws -> [Int64: Contact] {
+        // A shard that has not logged the rise yet may lack the table.
         guard context.version.includes(.contacts), try datasets.filed.hasAnyWaiting() else { return [:] }
         var contacts: [Int64: Contact] = [:]
         for case let user? in rowUsers where contacts[user.uid] == nil {

@@ -159,7 +159,6 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
             answered.answer?.flags = [.failed]
         } else if row.binding == .bound {
             answered.answer = answer
-            guard context.version.includes(.jobs) else { return answered }
             if part.detailsSince != nil, answer.showsProfile {
                 answered.profile = try datasets.profiles.profile(of: user.uid) ?? ""
                 // A check of an alias updates the verdict but not this profile, so `checkedAt` must not be later than

@@ -14,6 +14,7 @@ struct CrawlReader: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservatio
         var counts = try graph.ledger.totals(of: service)
         let unattributed = graph.jobs.runCount + graph.ledger.flow.inFlight
         counts.underWay = unattributed + graph.jobs.discoveryCount + graph.passes.listsInBatch
+        // A shard that has not logged the rise yet may lack the table of skipped lists.
         guard context.version.includes(.discoveryPasses) else { return counts }
 
         var crawl = counts.crawl ?? CrawlCounts()
@@ -94,8 +95,7 @@ struct CrawlReader: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservatio
 
     /// The least depth at which the list of another service has named the owner. A stop of that service leaves it as it is.
     private func entranceDepth(of owner: ListOwner, in service: Service) throws -> Int? {
-        guard context.version.includes(.taskReasons) else { return nil }
-        return try CrawlPaths(stores: stores).paths(of: owner).filter { path in
+        try CrawlPaths(stores: stores).paths(of: owner).filter { path in
             guard let source = path.source.flatMap(context.service), source.name != service.name else { return false }
             return !path.isReverted && path.run >= source.runs.lastWalk
         }.map(\.depth).min()

@@ -216,11 +216,8 @@ extension ShardMachine {
             var statistics = try parts.statisticsReader.statistics()
             statistics.clients = try home.clientCounts()
             statistics.trust.add(try home.reputations.totals())
-            if home.context.version.includes(.reach) {
-                statistics.restrictions =
-                    try CoolDownReader(stores: parts.stores).coolDowns()
-                    + home.clients.throttles(at: home.context.now)
-            }
+            statistics.restrictions =
+                try CoolDownReader(stores: parts.stores).coolDowns() + home.clients.throttles(at: home.context.now)
             return .statistics(statistics)
         case .digest: return .digest(try digest())
         }

@@ -35,9 +35,7 @@ struct StatisticsReader: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeas
         statistics.resultsAccepted = UInt64(users.totals.resultsAccepted)
         statistics.history = users.totals.history
         statistics.trust.services = context.configuration.services.filter(trust.measuresClients).map(trustTotals)
-        if context.version.includes(.safeDefaults) {
-            statistics.unconfirmed = context.sampledServices.flatMap(held.unconfirmedShares).summed
-        }
+        statistics.unconfirmed = context.sampledServices.flatMap(held.unconfirmedShares).summed
         var sum = ShardCounts()
         var byVerdict = Verdict.zeroCounts
         for service in queues.counts.keys.sorted() {

@@ -28,7 +28,6 @@ struct VersionInForce {
         static var departuresByTies: Feature { Feature(since: StateVersion.departuresByTies) }
         static var sharedDeliveries: Feature { Feature(since: StateVersion.sharedDeliveries) }
         static var discoveryPasses: Feature { Feature(since: StateVersion.discoveryPasses) }
-        static var grantPreviews: Feature { Feature(since: StateVersion.grantPreviews) }
         static var taskReasons: Feature { Feature(since: StateVersion.taskReasons) }
         static var vouchedAgreements: Feature { Feature(since: StateVersion.vouchedAgreements) }
         static var safeDefaults: Feature { Feature(since: StateVersion.safeDefaults) }

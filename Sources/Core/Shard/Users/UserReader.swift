@@ -135,7 +135,7 @@ struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph, UsesIdenti
                 validFrom: current?.validFrom, clients: current?.clients ?? [],
                 details: current?.details ?? ResultDetails())
             // A plain verdict of a finished task has no flags, so most users need no second reading.
-            if context.version.includes(.datasets), state != .unmarked,
+            if state != .unmarked,
                 state != .done || row.details.hasFields || row.verdict == .skipped
                     || observations.statuses.areContested(row.clients)
             {

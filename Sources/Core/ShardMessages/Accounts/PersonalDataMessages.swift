@@ -1,11 +1,6 @@
 import Coding
 import Values
 
-extension StateVersion {
-    /// Added ``PersonalDataQuery`` and ``ClientRecord/isReset``.
-    package static let personalData: UInt32 = 15
-}
-
 /// A query for what deleting an account would erase from one shard.
 ///
 /// Other queries leave out what does not count or has no name. These leave out nothing.

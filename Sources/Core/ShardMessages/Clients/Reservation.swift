@@ -87,7 +87,6 @@ package struct ReserveAnswer: Hashable, Sendable, PackedRecord {
     package var users = 0
     /// For a known idempotency key: the slots that it opened, in order, including closed ones. `slots` is then empty.
     package var replay: [ReplayedSlot]?
-    /// Never set before state version 14, because older programs cannot read it.
     package var isVouched: Bool = false
 
     package init(

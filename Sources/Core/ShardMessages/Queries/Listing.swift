@@ -130,7 +130,6 @@ package struct ExportRow: Hashable, Sendable, PackedRecord {
     package var clients: [ClientID]
     /// The details of the current verdict.
     package var details: ResultDetails
-    /// Empty before state version 5, because older programs cannot read it.
     package var flags: Set<AnswerFlag> = []
     /// The result that waits for a second client, if `flags` says that there is one.
     package var unconfirmedVerdict: Verdict?

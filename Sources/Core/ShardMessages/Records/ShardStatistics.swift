@@ -77,9 +77,9 @@ package struct ShardStatistics: Hashable, Sendable, PackedRecord {
     /// When those rows were accepted.
     package var history = ResultHistory()
     package var trust = TrustTotals()
-    /// The cool-downs and throttles that keep clients from waiting work, from state version 9 on.
+    /// The cool-downs and throttles that keep clients from waiting work.
     package var restrictions: [Restriction] = []
-    /// From state version 16 on. The largest come first.
+    /// The largest come first.
     package var unconfirmed: [UnconfirmedShare] = []
 
     /// The counts of one service.
