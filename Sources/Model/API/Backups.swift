@@ -20,14 +20,6 @@ package struct TakeSnapshot: APIOperation {
     @Path package var id: ShardID = .blank
 }
 
-package struct DownloadShard: APIOperation {
-    package static let endpoint = Endpoint<Done>(
-        Self(), .GET, "/v1/backup/shards/{id}", "A whole snapshot of a shard that this node leads", access: .operator,
-        answers: .text(ReadSnapshot.contentType, "The shard's file; Content-Length and X-Dmcheck-SHA256 describe it"),
-        problems: [.notFound, .conflict])
-    @Path package var id: ShardID = .blank
-}
-
 package struct ReadSnapshot: APIOperation {
     package static let contentType = "application/vnd.sqlite3"
     package static let endpoint = Endpoint<Done>(

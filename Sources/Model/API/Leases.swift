@@ -175,19 +175,11 @@ public struct Lease: Model {
     @Field(.listDirection) public var direction: String? = nil
     /// Set if the service has a question of its own. A client that does not know the service must give the lease back.
     public var ownChecker: Bool?
-    /// Always `true`: results may carry ``CheckResult/flags``.
-    public var takesFlags: Bool?
-    /// Always `true`: results may carry ``CheckResult/currentName`` and `listSize`, and lists may have entries without a name.
-    public var takesIDs: Bool?
-    /// Always `true`: the row that completes a list may carry `listSize` and `hidden` in its ``CheckResult/details``.
-    public var takesCounts: Bool?
 
     package static let schemaNote =
         "users: those still to be reported; dead: past its deadline, still reportable for a while; "
         + "slow: half of its time has passed without a report; nextPart: the next part of an incomplete list; "
         + "ownChecker: only a checker that was written for this service may answer; "
-        + "takesFlags: results may carry flags; takesIDs: also currentName, listSize and entries without a name; "
-        + "takesCounts: also listSize and hidden on the row that completes a list; "
         + "wantsProfile: the user's result should carry a profile"
     package init() {}
 }

@@ -76,7 +76,13 @@ class Campaign(Office):
         tables, file = {}, self.data.with_suffix(".db")
         headers = {"Authorization": "Bearer " + (self.data / "operator.token").read_text().strip()}
         for shard in range(1, SHARDS + 1):
-            file.write_bytes(self.exchange("GET", f"/v1/backup/shards/{shard}", None, headers)[1])
+            snapshot, content = self.call("POST", f"/v1/backup/shards/{shard}"), b""
+            while len(content) < snapshot["bytes"]:
+                path = f"/v1/backup/shards/{shard}/{snapshot['snapshot']}?offset={len(content)}"
+                answer, piece = self.exchange("GET", path, None, headers)
+                assert answer.status == 200, piece
+                content += piece
+            file.write_bytes(content)
             with contextlib.closing(sqlite3.connect(f"file:{file}?immutable=1", uri=True)) as database:
                 for (table,) in database.execute("SELECT name FROM sqlite_schema WHERE type = 'table'").fetchall():
                     tables.setdefault(table, set()).update((shard, row) for row in database.execute(f"SELECT * FROM {table}"))

@@ -43,15 +43,6 @@ extension Endpoints {
                     $0.sha256 = snapshot.sha256
                 }
             },
-            Route(custom: DownloadShard.self) { operation, call in
-                let snapshot: BackupSnapshot = try await snapshot(of: operation.id, call).snapshot
-                return Answer.stream(ReadSnapshot.contentType) { write in
-                    for offset in stride(from: 0, to: snapshot.bytes, by: BackupSnapshot.pieceBytes) {
-                        try await write(Array(buffer: snapshot.read(at: offset)))
-                    }
-                }
-                .with(Answer.lengthField, String(snapshot.bytes)).with("X-Dmcheck-SHA256", snapshot.sha256)
-            },
             Route(custom: ReadSnapshot.self, at: .shard) { operation, call in
                 try await authorize(call, for: operation.id)
                 let offset = operation.offset ?? 0

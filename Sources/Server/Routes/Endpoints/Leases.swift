@@ -173,9 +173,6 @@ extension JSONWriter {
             if let direction = service.direction { field("direction", direction.rawValue) }
             if service.settings.ownChecker { field("ownChecker", true) }
         }
-        field("takesFlags", true)
-        field("takesIDs", true)
-        field("takesCounts", true)
         var nextParts = (lease.lists?.nextParts ?? []).makeIterator()
         array("users") {
             for index in lease.users.indices {

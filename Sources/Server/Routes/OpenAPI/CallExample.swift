@@ -97,7 +97,6 @@ struct CallExample: Sendable {
     private static let lease: String = """
         {"id": "\(leaseID)", "service": "dmcheck-bluesky", "schema": "verdict", "state": "open", "slow": false,
          "grantedAt": "2026-03-01T12:00:00.000Z", "deadline": "2026-03-01T12:20:00.000Z", "attempt": 1,
-         "takesFlags": true, "takesIDs": true, "takesCounts": true,
          "users": [{"screenName": "ann.example"}], "remaining": 1}
         """
 

@@ -4,6 +4,9 @@ import TestSupport
 import Testing
 
 extension RealNodes.ReleaseTests {
+    /// The changelog names these.
+    private static let removed = ["get /v1/backup/shards/{}"]
+
     @Test("its routes, parameters, metrics, limits, commands and flags remain", arguments: releases.suffix(1))
     func offers(release: String) async throws {
         // One metric exists only for a day after the authority was replaced, as it was in this recording.
@@ -37,7 +40,7 @@ extension RealNodes.ReleaseTests {
             for limit in try await api.operate(.GET, "/v1/limits?limit=1000").json["items"].array {
                 offered["limit \(limit["name"].string ?? "")"] = ""
             }
-            for row in try Self.table("offers.tsv", of: release) {
+            for row in try Self.table("offers.tsv", of: release) where !Self.removed.contains(row[1]) {
                 var names = offered["\(row[0]) \(row[1])"]
                 if row[0] == "command" {
                     let text = try await shell(row[1] + " --help").output

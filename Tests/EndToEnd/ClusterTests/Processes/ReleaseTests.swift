@@ -422,18 +422,9 @@ extension RealNodes {
             #expect(run.status == 1 && run.errorOutput.contains("not stopped cleanly"), "\(run.errorOutput)")
         }
 
-        @Test("a shard comes whole from one GET, and an invite's whole link registers a client")
+        @Test("an invite's whole link registers a client")
         func firstReleaseCalls() async throws {
             try await serve { api in
-                let run = try await shell(
-                    """
-                    curl -sSf --noproxy '*' -H 'authorization: Bearer \(api.operatorToken)' -D head -o shard \
-                        \(api.base)/v1/backup/shards/1
-                    grep -qi "^content-length: $(stat -c %s shard)" head
-                    grep -qi "^x-dmcheck-sha256: $(sha256sum <shard | cut -c1-64)" head
-                    head -c 6 shard
-                    """)
-                #expect(run.output == "SQLite", "\(run.errorOutput)")
                 _ = try await api.operate(.PATCH, "/v1/settings", ["enrollment": "invite"])
                 let link = try await api.operate(.POST, "/v1/invites", ["uses": 1, "expiresInSeconds": 600]).json[
                     "link"]

@@ -31,7 +31,6 @@ struct AccountRouteTests {
             node.clock.advance(by: .seconds(2))
             for service in ["dmcheck", "followings"] {
                 while let lease = try await volunteer.lease(service: service).json["leases"].array.first {
-                    #expect(lease["takesIDs"] == true)
                     let rows = lease["users"].array.map { row(about: $0, isList: service == "followings") }
                     #expect(try await volunteer.report(lease.id, rows).json["state"] == "done")
                 }

@@ -11,7 +11,6 @@ struct FlagsAndDirectionTests {
             try await node.add(["a", "b", "c", "d"])
             let volunteer = try await node.registered(1)
             let lease = try await volunteer.take()
-            #expect(lease["takesFlags"] == true)
             let rows: [JSON] = [
                 ["screenName": "a", "verdict": "non_dm", "flags": ["demo", "=cmd", "followingOnly", "demo"]],
                 ["screenName": "b", "verdict": "dm", "flags": "listShort  conditional"],

@@ -32,7 +32,7 @@ struct OperationTests {
         let page = try JSONDocument(parsing: try #require(answer)).root
         let lease = try #require(page["items"].flatMap { Array($0.elements).first })
         let user = try #require(lease["users"].flatMap { Array($0.elements).first })
-        let fromRegistry = ["direction", "ownChecker", "takesFlags", "takesIDs", "takesCounts"]
+        let fromRegistry = ["direction", "ownChecker"]
         #expect(Set(lease.members.map(\.key.text) + fromRegistry) == Set(Lease.schemaFields.map(\.name)))
         #expect(Set(user.members.map(\.key.text)) == Set(Lease.User.schemaFields.map(\.name)))
     }
