@@ -49,7 +49,6 @@ final class UpgradeTests {
             }
             try await crawl.advance(at: 5)
             try await cluster.replace(5, with: .new)
-            if oldStateVersion < StateVersion.safeDefaults { try await cluster.undoSafeDefaults() }
             try await checkUpgraded(cluster, heldLease: heldLease)
             try await crawl.finish(at: 5)
             try await stopped.finish(at: 5)
@@ -63,11 +62,11 @@ final class UpgradeTests {
         }
     }
 
-    @Test("a job on Bluesky ends by itself, although the upgrade turns spot checks on")
+    @Test("a job on Bluesky ends by itself, in a cluster with invites and spot checks")
     func I28_jobDuringUpgrade() async throws {
         let job = try await MixedJob()
         try await MixedCluster.run(
-            in: "\(#require(folder))/job", oldProgram: #require(oldProgram), bluesky: job.bluesky
+            in: "\(#require(folder))/job", oldProgram: #require(oldProgram), bluesky: job.bluesky, isPlayground: false
         ) {
             try await job.run(in: $0)
         }
@@ -187,9 +186,9 @@ final class UpgradeTests {
         try await node.call(.GET, "/v1/datasets/groups/rows") {
             $0["items"][0]["flags"] == "notChecked contactedElsewhere doNotContact"
         }
-        // An old node does not know the parameter.
-        let query = node.version == .new ? "?force=true" : ""
-        for name in ["ticked", "groups"] { try await node.call(.DELETE, "/v1/datasets/\(name)\(query)", status: [204]) }
+        for name in ["ticked", "groups"] {
+            try await node.call(.DELETE, "/v1/datasets/\(name)?force=true", status: [204])
+        }
         marked.insert(.string(id), at: 0)
         try await checkMarks(at: node)
     }

@@ -30,15 +30,25 @@ final class MixedCluster {
 
     /// Runs `body` with three old nodes, and stops all processes afterwards. The folder stays.
     static func run(
-        in path: String, oldProgram: String, bluesky: String = "http://127.0.0.1:9",
+        in path: String, oldProgram: String, bluesky: String = "http://127.0.0.1:9", isPlayground: Bool = true,
         _ body: (MixedCluster) async throws -> Void
     ) async throws {
         let base = try Ports.freeBase(for: 5)
         let folder = ClusterFolder(path: path, basePort: base)
         defer { ClusterScripts.stop(folder.nodes) }
-        try await manage("cluster-up --count 3 --base-port \(base)", in: folder, with: oldProgram, bluesky: bluesky)
+        let founder = isPlayground ? oldProgram : try withoutPlayground(oldProgram, in: path)
+        try await manage("cluster-up --count 3 --base-port \(base)", in: folder, with: founder, bluesky: bluesky)
         let cluster = try MixedCluster(folder, oldProgram: oldProgram, bluesky: bluesky)
         try await body(cluster)
+    }
+
+    /// Writes a script that runs `program` without the variable by which `cluster-up` founds a playground.
+    private static func withoutPlayground(_ program: String, in path: String) throws -> String {
+        let script = "\(path)/without-playground"
+        try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+        try Files.write(["#!/bin/sh", "unset DMCHECK_PLAYGROUND", "exec '\(program)' \"$@\""], to: script)
+        try FileManager.default.setAttributes([.posixPermissions: 0o700], ofItemAtPath: script)
+        return script
     }
 
     deinit {

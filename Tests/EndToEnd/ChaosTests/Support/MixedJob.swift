@@ -5,8 +5,8 @@ import TestSupport
 import Testing
 import Values
 
-/// A list on Bluesky that grows while the nodes are replaced. Its two old volunteers have no invite, and share an address,
-/// so after the upgrade only the nodes can confirm them.
+/// A list on Bluesky that grows while the nodes are replaced. Its two old volunteers are not vouched for, and share an
+/// address, so only the nodes can confirm them.
 final class MixedJob {
     private static let accounts = (0..<1500).map {
         SampleWorld.Account("job\($0).example", $0.isMultiple(of: 3) ? "all" : "none", did: "did:plc:job\($0)")
@@ -32,12 +32,17 @@ final class MixedJob {
     }
 
     func run(in cluster: MixedCluster) async throws {
-        for _ in 1...2 { try cluster.startVolunteer(.old, checker: ["bluesky"]) }
+        try await cluster.expectSafeDefaults()
+        let terms: JSON = ["uses": 2, "expiresInSeconds": 600]
+        let invitation = try await cluster.node(1).call(.POST, "/v1/invites", terms, status: [201])
+        let invite = try #require(invitation.json["invite"].string)
+        for _ in 1...2 { try cluster.startVolunteer(.old, checker: ["bluesky", "--invite=\(invite)"]) }
         for number in 1...3 {
             try await list(300 * number, at: cluster.node(1))
             try await cluster.replace(number, with: .new)
         }
         let node = cluster.node(1)
+        try await node.eventually("/v1/cluster") { $0["stateVersion"].int == Int(StateVersion.newest) }
         try await cluster.expectSafeDefaults()
         try await list(Self.accounts.count, at: node)
 
@@ -57,7 +62,7 @@ final class MixedJob {
 }
 
 extension MixedCluster {
-    /// Waits until the state version has risen at every node, with invites and spot checks.
+    /// Every node must ask for invites, and make spot checks.
     func expectSafeDefaults() async throws {
         for node in nodes {
             try await node.eventually("/v1/settings") { $0["enrollment"] == "invite" }
@@ -65,15 +70,5 @@ extension MixedCluster {
             let stranger: JSON = ["screenName": "stranger", "secret": .string(Member.secret)]
             try await node.call(.PUT, "/v1/clients/999", stranger, status: [403])
         }
-    }
-
-    /// Goes back as the changelog says.
-    func undoSafeDefaults() async throws {
-        try await expectSafeDefaults()
-        try await node(1).call(.PATCH, "/v1/settings", ["enrollment": "open"])
-        for service in try await node(1).call(.GET, "/v1/services").json["items"].array {
-            try await node(1).call(.PUT, "/v1/services/\(service["name"].string ?? "")", ["trust": "off"])
-        }
-        for node in nodes { try await node.eventually("/v1/settings") { $0["enrollment"] == "open" } }
     }
 }
