@@ -4,7 +4,7 @@ import Values
 /// Room in the networks' budgets that this node holds for its next lease requests, so that they need no call.
 ///
 /// The counting leader has counted it as shown already, so credit never lets a network exceed its budget. It comes as the
-/// part of an answer that exceeds the request. A node of an earlier release gives that part back at once.
+/// part of an answer that exceeds the request.
 struct RoomCredit: Sendable {
     private var held: [Source: Int] = [:]
     /// When all of it goes back, in monotonic time; `nil` if there is none.

@@ -69,7 +69,7 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesDatasets, 
     /// The queues in which the client's cool-downs end when it finds no other work. Only those of a vouched client do.
     func queuesWithWaivedCoolDowns(for order: GrantOrder) -> [Int] {
         guard context.version.includes(.shortLeases), trust.statuses.isVouched(order.client),
-            !oldVolunteerWouldPayAgain(order)
+            !mayPayForSameUserAgain(order)
         else { return [] }
         let roles: [TaskQueue.Role] = context.version.includes(.safeDefaults) ? [.main, .mixed, .held] : [.main]
         return roles.compactMap { queues.find(order.marking, role: $0) }
@@ -179,13 +179,12 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesDatasets, 
         }
     }
 
-    // MARK: Old volunteers
+    // MARK: Paid look-ups
 
-    /// Without a cool-down, the volunteer of release 0.1.0 would pay again and again for a user that it gives back. It
-    /// is recognised by an order that asks by id and has no `seconds`.
-    private func oldVolunteerWouldPayAgain(_ order: GrantOrder) -> Bool {
+    /// Without a cool-down, a client that asks by id and names no `seconds` may pay again and again for a user that it
+    /// gives back.
+    private func mayPayForSameUserAgain(_ order: GrantOrder) -> Bool {
         let centsPerUser = context.service(order.service)?.platform.definition.terms.centsPerUser ?? 0
-        let isOldVolunteer: Bool = order.isByID && order.seconds == nil
-        return centsPerUser > 0 && isOldVolunteer
+        return centsPerUser > 0 && order.isByID && order.seconds == nil
     }
 }

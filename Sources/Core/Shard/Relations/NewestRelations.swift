@@ -17,7 +17,7 @@ struct NewestRelations {
 
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
             var cursor: Self = try Self(owner: coder.next(\.owner), chunk: Int(coder.next { Int64($0.chunk) }))
-            // Older programs have only the first pass, and segment 0.
+            // A cursor omits the first pass, and segment 0.
             let isUsual: (Self) -> Bool = { $0.pass == 0 && $0.segment ?? 0 == 0 }
             cursor.pass = try coder.trailing { isUsual($0) ? nil : $0.pass } ?? 0
             cursor.segment = try coder.trailing { isUsual($0) ? nil : $0.segment } ?? (cursor.pass == 0 ? 0 : nil)
@@ -80,7 +80,7 @@ struct NewestRelations {
                 cursor = Cursor(pass: cursor.pass + 1)
                 continue
             }
-            // Older programs go by the owner alone.
+            // In segment 0, a cursor goes by the owner alone.
             let next: KeyPlace = place.segment == 0 ? KeyPlace(owner: place.owner, chunk: 0).previous : place.previous
             (cursor.segment, cursor.owner, cursor.chunk) = (next.segment, next.owner, next.chunk)
             rowsRead += 1

@@ -88,7 +88,7 @@ struct RelationReader {
                 rowsRead += history.checksRead * Limits.rowsPerListHistory
             }
             (cursor.chunk, cursor.relation) = (place.chunk + 1, 0)
-            // Older programs go by the owner alone.
+            // In segment 0, a cursor goes by the owner alone.
             if place.segment == 0 { (cursor.owner, cursor.chunk) = (place.owner.next, 0) }
         }
         return true

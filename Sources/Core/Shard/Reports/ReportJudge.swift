@@ -138,7 +138,7 @@ struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations {
         let (votes, ended) = try report.reader?.votes(at: position) ?? ([], nil)
         if ended != nil { report.rechecks.append(report.rows.count) }
         if !report.lease.isByID, report.reader != nil {
-            try keepOptOutForOldVolunteer(&row, after: votes, ended, report)
+            try keepKnownOptOut(&row, after: votes, ended, report)
         }
         guard decides(&row, after: votes, &report) else {
             report.bucket[position].reported = true
@@ -261,11 +261,11 @@ struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations {
         return users.entries.enumerated().contains { lease.holds($0.offset) && gone.contains($0.element.uid) }
     }
 
-    // MARK: Old volunteers and old logs
+    // MARK: Clients that ask by name, and old logs
 
-    /// Keeps the opt-out that a newer client found in this check or the previous one. A client that does not ask by id
-    /// may be too old to detect opt-outs.
-    private func keepOptOutForOldVolunteer(
+    /// Keeps the opt-out that another client found in this check or the previous one. A client that does not ask by id
+    /// may not detect opt-outs.
+    private func keepKnownOptOut(
         _ row: inout ObservationRow, after votes: [Observation], _ ended: TaskKey?, _ report: ReportInProgress
     ) throws {
         guard context.version.includes(.accounts), !row.details.isOptedOut else { return }

@@ -82,7 +82,7 @@ struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph, UsesIdenti
     }
 
     /// Users by filter: in order of arrival, or by name where a prefix is given. Accounts without a name are listed
-    /// only for the prefix `id:`, because the programs of earlier releases expect names.
+    /// only for the prefix `id:`, because callers expect names otherwise.
     func list(_ filter: UserFilter, _ page: Page) throws -> QueryResult {
         var items: [UserListItem] = []
         var next: [UInt8]? = page.after

@@ -120,7 +120,7 @@ package struct ShardStatistics: Hashable, Sendable, PackedRecord {
         totals.leasesLive = try coder.next(\.leasesLive)
         totals.leasesGranted = try UInt64(coder.next { Int(clamping: $0.leasesGranted) })
         totals.resultsAccepted = try UInt64(coder.next { Int(clamping: $0.resultsAccepted) })
-        // These fields are omitted while they are empty, because older programs cannot decode them.
+        // These fields are omitted while they and all later ones are empty.
         totals.history =
             try coder.trailing { $0.history.isEmpty && !$0.encodesTrust ? nil : $0.history } ?? ResultHistory()
         totals.trust = try coder.trailing { $0.encodesTrust ? $0.trust : nil } ?? TrustTotals()

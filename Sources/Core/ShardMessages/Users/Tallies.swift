@@ -40,7 +40,7 @@ package struct UserTally: Hashable, Sendable, PackedRecord {
         tally.existing = try coder.next(\.existing)
         tally.marked = try coder.next(\.marked)
         tally.accountMismatches = try coder.next(\.accountMismatches)
-        // Left out while empty, because older programs cannot read more.
+        // These fields are omitted while they are empty.
         tally.unsuitable = try coder.trailing { $0.unsuitable > 0 || $0.encodesBlocked ? $0.unsuitable : nil } ?? 0
         tally.blocked = try coder.trailing { $0.encodesBlocked ? $0.blocked : nil } ?? []
         tally.checkedBefore = try coder.trailing { $0.checkedBefore > 0 ? $0.checkedBefore : nil } ?? 0

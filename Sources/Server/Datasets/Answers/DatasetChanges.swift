@@ -152,7 +152,7 @@ package struct DatasetChanges: Sendable {
             // Use the last name that a list gave the account. Later lists may have had it with a broken handle.
             let mentions: [Mention] = periods.map { user, entry in
                 guard entry.other.name != nil, entry.other.at == .never else { return entry.other }
-                // A node of an earlier release does not say when that was.
+                // The entry does not say when that was.
                 let seen: Timestamp? = lists.last { $0.user == user && entry.contains($0.check.at) }?.check.at
                 return Mention(name: entry.other.name, account: entry.other.account, at: seen ?? .never)
             }
