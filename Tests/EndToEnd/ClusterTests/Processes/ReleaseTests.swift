@@ -317,13 +317,15 @@ extension RealNodes {
             #expect(rows.status == (isBelowFloor ? 503 : 200))
             #expect(rows.text.contains("upgrade waits for n7") == isBelowFloor, "\(rows.text)")
             #expect(try await api.call(.GET, "/readyz").status == rows.status)
+            let version = try #require(try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int)
+            let isHeldBack = version < Int(StateVersion.newest)
             let run = try await shell(
                 """
                 operate() { \(NodeProcess.program) "$@" --url \(api.base) --token-file n1/data/operator.token; }
                 operate node list; operate backup --out saved.backup; operate node remove n7 --wait --timeout 1m
                 """)
             try #require(run.status == 0, "\(run.errorOutput)")
-            #expect(run.output.contains("until you upgrade or remove n7"), "\(run.output)")
+            #expect(run.output.contains("until you upgrade or remove n7") == isHeldBack, "\(run.output)")
         }
 
         @Test("a new node joins its folder's node and gets the same contents", arguments: sample(releases))
