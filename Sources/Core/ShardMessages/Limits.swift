@@ -63,6 +63,8 @@ package enum Limits {
     package static let newcomerSample: Int = 20
     /// After this time, a result counts as left waiting, even though a vouched client is expected to confirm it.
     package static let confirmationSeconds: Int = 30
+    /// The confirmations that a vouched client has given back are kept from the vouched for this long, so that others get them.
+    package static let returnedSeconds: Int = 15
     /// With many clients, the confirmations of one full bucket are spread over this many of them.
     package static let confirmersPerLease = 6
     /// How long a spot check may wait for others to share a lease with, in seconds.

@@ -9,9 +9,15 @@ package struct Crew: Sendable {
     /// With the vouched ones. While one is at work, only trust that was earned against the roots counts.
     package let trusted: Set<ClientID>
     package let quarantined: Set<ClientID>
+    /// The vouched clients that are volunteers of nodes, and do not work for this service now.
+    package let away: Set<ClientID>
 
-    package init(hasRoot: Bool, vouched: Set<ClientID>, trusted: Set<ClientID>, quarantined: Set<ClientID>) {
+    package init(
+        hasRoot: Bool, vouched: Set<ClientID>, trusted: Set<ClientID>, quarantined: Set<ClientID>,
+        away: Set<ClientID> = []
+    ) {
         (self.hasRoot, self.vouched, self.trusted, self.quarantined) = (hasRoot, vouched, trusted, quarantined)
+        self.away = away
     }
 }
 
@@ -79,14 +85,19 @@ package struct Confirmer {
     }
 
     /// - Parameter seconds: how long the results have waited.
-    package func mayConfirm(_ voters: Voters, after seconds: Int) -> Bool {
+    package func mayConfirm(_ voters: Voters, after seconds: Int, root: RootProspect = .expected) -> Bool {
         // After sampling was turned off, one client may finish what it began.
         guard settings.trust == .sampled else { return !voters.include(client) || settings.redundancy == 1 }
         guard isIndependent(of: voters) else { return false }
         // Results are kept for better clients for one lease duration. Then they go out, so that no user starves.
         let mayBeKept: Bool = seconds < min(settings.leaseSeconds, settings.maxWaitSeconds / 2)
-        if crew.hasRoot { return mayConfirmBesideRoot(voters, mayBeKept: mayBeKept) }
-        return !(mayBeKept && isKeptForTrusted(voters))
+        guard crew.hasRoot else { return !(mayBeKept && isKeptForTrusted(voters)) }
+        switch root {
+        case .expected: return mayConfirmBesideRoot(voters, mayBeKept: mayBeKept)
+        // A newcomer's second result counts once the root is given up. A third one could not decide before that.
+        case .uncertain: return voters.all.count == 1 || mayConfirmBesideRoot(voters, mayBeKept: false)
+        case .none: return true
+        }
     }
 
     /// Nobody confirms itself, nor with `distinctNetworks` a neighbour whose result counts.
@@ -107,7 +118,8 @@ package struct Confirmer {
         guard voters.isDisputed, !voters.includeAny(of: crew.quarantined), !crew.trusted.contains(client) else {
             return false
         }
-        return isInCalmCrowd || crew.trusted.count > voters.all.count { crew.trusted.contains($0.client) }
+        return isInCalmCrowd
+            || crew.trusted.subtracting(crew.away).count > voters.all.count { crew.trusted.contains($0.client) }
     }
 }
 

@@ -12,4 +12,6 @@ package enum TrustLimits {
     package static let countedCrew: Int = 2 * partnersPerClient
     /// From this many independent clients on, a client can be asked for a full number of allies.
     package static let manyIndependent: Int = 12
+    /// Newcomers wait this long for a vouched client that fails. A short outage must not let liars confirm each other.
+    static let patienceSeconds: Int = 120
 }

@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 16
+    package static let newest: UInt32 = 17
     /// The floor: the version of the preceding release. Older data still opens, but until the version has risen to this one,
     /// a node takes only the calls that let an operator finish the upgrade or take a backup.
     package static let oldestServed: UInt32 = 16
@@ -75,4 +75,7 @@ package enum StateVersion {
     package static let separateJobs: UInt32 = 16
     /// From this version on, waiting tasks stay while `service discover` goes over the stored lists.
     package static let keptTasks: UInt32 = 16
+    /// From this version on, every wait for a confirmation ends, and a verdict that is asked again for doubt is flagged. Added
+    /// the roles of clients.
+    package static let endingWaits: UInt32 = 17
 }

@@ -150,5 +150,6 @@ extension ShardStatistics {
         trust.add(other.trust)
         restrictions += other.restrictions
         unconfirmed = (unconfirmed + other.unconfirmed).summed
+        confirmations.add(other.confirmations)
     }
 }

@@ -161,6 +161,13 @@ extension QueryCall {
         Self(.client(client), of: .client(client)) { if case .client(let record) = $0 { record } else { nil } }
     }
 
+    /// Every shard knows them all. The home of `client` is the first to learn of that one's changes.
+    package static func nodeVolunteers(asKnownTo client: ClientID) -> Self where Answer == [NodeVolunteer] {
+        Self(.statistics, of: .client(client)) {
+            if case .statistics(let part) = $0 { part.confirmations.nodes } else { nil }
+        }
+    }
+
     /// A user without its relations. ``UserCall`` adds those.
     package static func user(_ name: ScreenName) -> Self where Answer == UserRecord {
         Self(.user(name, asOf: nil), of: .user(name)) { if case .user(let record) = $0 { record } else { nil } }

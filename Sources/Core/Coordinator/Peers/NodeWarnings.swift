@@ -11,6 +11,8 @@ package struct NodeWarnings: Hashable, Sendable, NumberedRecord {
     package var proxyWithoutClients: String?
     /// Why the node's own volunteer cannot reach Bluesky.
     package var blueskyObstacle: String?
+    /// The node's own volunteer, if most of the others disagree with it.
+    package var outvotedClient: ClientID?
 
     package init() {}
 
@@ -20,6 +22,7 @@ package struct NodeWarnings: Hashable, Sendable, NumberedRecord {
         warnings.isCertificateExpired = try coder.field(2, \.isCertificateExpired)
         warnings.proxyWithoutClients = try coder.field(3, \.proxyWithoutClients)
         warnings.blueskyObstacle = try coder.field(4, \.blueskyObstacle)
+        warnings.outvotedClient = try coder.field(5, \.outvotedClient)
         return warnings
     }
 }

@@ -15,7 +15,7 @@ struct Bucket {
     /// Leases that expired under unproven clients. When the bucket is set apart, the count restarts at 0 and then also
     /// includes leases that such clients give back.
     var unproven = 0
-    /// How often a proven client gave the bucket back.
+    /// How often a proven client gave the bucket back. For a held bucket, see ``HeldWait``.
     var returned = 0
     /// When the bucket was set apart: since then its users are leased one by one. `nil` if they are leased together.
     var isolatedSince: Timestamp?

@@ -10,6 +10,8 @@ final class BucketStore {
     private(set) var ready: [Int: ReadyBuckets] = [:]
     /// The buckets of each queue that were set apart. Their users are granted one by one.
     private(set) var isolated: [Int: ReadyBuckets] = [:]
+    /// The buckets outside the held queues that the present log entry has offered, and that may have users with a result.
+    private var withResults: Set<TaskKey> = []
     private let cache: BucketCache
 
     let table: BucketsTable
@@ -30,12 +32,14 @@ final class BucketStore {
         self.hooks = hooks
         exclusions = try Exclusions(context.sql)
         for bucket in try table.ready() { offer(bucket) }
+        withResults = []
     }
 
     // MARK: Buckets that can be granted
 
     /// Adds a bucket to the index of grantable buckets, or updates its entry.
     func offer(_ bucket: Bucket) {
+        if bucket.observed, tasks.queues[bucket.queue].role != .held { withResults.insert(bucket.first) }
         if bucket.isolatedSince == nil {
             ready[tasks.queues.index(of: bucket.queue), default: ReadyBuckets()].put(bucket)
         } else {
@@ -45,8 +49,16 @@ final class BucketStore {
 
     /// Removes a bucket from the index of grantable buckets.
     func withdraw(_ bucket: Bucket) {
+        withResults.remove(bucket.first)
         let queue = tasks.queues.index(of: bucket.queue)
         if bucket.isolatedSince == nil { ready[queue]?.remove(bucket) } else { isolated[queue]?.remove(bucket) }
+    }
+
+    /// Passes on each grantable bucket that this log entry has changed, and that may have users with a result.
+    func takeBucketsWithResults(_ take: (TaskKey) throws -> Void) rethrows {
+        guard !withResults.isEmpty else { return }
+        for first in withResults.sorted() { try take(first) }
+        withResults = []
     }
 
     /// Stores a bucket that was formed of pending tasks.

@@ -147,7 +147,9 @@ extension ClientStore {
             try activity.add(vouching == .withdrawn ? "unvouched" : "vouched", of: id, at: context.now)
         }
         // The operator's word outweighs that of other clients.
-        if vouching == .given, case .unreliable(let service) = client.cause, context.service(service) != nil {
+        if vouching == .given || vouching == .own, case .unreliable(let service) = client.cause,
+            context.service(service) != nil
+        {
             return try reinstate(id)
         }
         return .done

@@ -48,6 +48,7 @@ extension ClientStore {
         case .ending: return .notFinished
         case .reset: return nil
         case .active, .throttled, .quarantined, .unregistered:
+            if registration.isByNode { return nil }
             guard client.secret.matches(registration.secret) else { return .identityTaken(field: "secret") }
             return Self.isSame(client.screenName, registration.screenName) ? nil : .identityTaken(field: "screenName")
         }

@@ -40,6 +40,7 @@ extension ClientStore {
         answer.isProven = client.isProven
         answer.isByID = client.capability.byID
         answer.isVouched = reputations.isRoot(client.id)
+        answer.isOfNode = reputations.isVolunteerOfNode(client.id)
         let claim = Claim(reservation: reservation, client: client, service: service, openSlots: open, answer: answer)
         if let key = reservation.key, let known = try earlierRequest(key, of: client.id) {
             guard !reservation.continues else { return continuing(claim) }

@@ -172,6 +172,9 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
             answered.users = [UserAddress(shard: context.shard, uid: user.uid)] + aliases
             // Only the latest ties are kept, so the past has none.
             if asOf == nil { try reach.complete(&answered, of: user, in: part) }
+            if answer.flags.contains(.conditional) {
+                answered.facts.isOwnCheck = try answers.isOwnCheck(of: user, asOf: asOf)
+            }
         }
         return answered
     }

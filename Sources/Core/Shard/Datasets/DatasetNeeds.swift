@@ -190,9 +190,11 @@ struct DatasetNeeds: UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesI
                 try reasonToAsk(question, about: user, with: findings, in: part) != nil
                     || findings.state.isWaiting && isOrdered(question, about: user, with: findings)
             {
+                let isDisputed: Bool = context.version.includes(.endingWaits) && findings.isDisputed
+                if isDisputed { standing.noteDispute() }
                 if findings.state == .failed {
                     standing.noteFailure(of: question, inDetail: context.version.includes(.jobs))
-                    if context.version.includes(.safeDefaults), !findings.undecided.isEmpty {
+                    if context.version.includes(.safeDefaults), !findings.undecided.isEmpty, !isDisputed {
                         standing.noteLeftUnconfirmed()
                     }
                 } else {

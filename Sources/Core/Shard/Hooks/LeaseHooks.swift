@@ -152,8 +152,9 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesDatasets, 
     }
 
     /// Some users have a result, but no verdict. Trust may move them out of the bucket, to choose who confirms them.
-    func resultsLeftUndecided(in bucket: inout Bucket, by lease: Lease, for service: Service) throws {
-        try held.collect(from: &bucket, after: lease, for: service, lane: tasks.lane(of: bucket.first))
+    func resultsLeftUndecided(in bucket: inout Bucket, after ending: HeldWait.Interruption, for service: Service) throws
+    {
+        try held.collect(from: &bucket, after: ending, for: service, lane: tasks.lane(of: bucket.first))
     }
 
     /// The tasks that have come back may have lost their reason meanwhile. Incomplete lists are dropped.

@@ -1,4 +1,5 @@
 import ShardMessages
+import TrustRules
 import Values
 
 /// The points at which datasets, lists, aliases and trust take part in a report, in the order in which it passes them.
@@ -88,9 +89,27 @@ struct ReportHooks: UsesUsers, UsesLeases, UsesObservations, UsesChannels, UsesD
 
     /// Stores in the row whether it decides alone, or who must confirm it.
     @inline(__always)
-    func setTerms(of row: inout ObservationRow, after others: [Observation], _ report: inout ReportInProgress) {
+    func setTerms(of row: inout ObservationRow, after others: [Observation], _ report: inout ReportInProgress) throws {
         if report.isFinal { row.isFinal = !row.isConditional && row.verdict != .unknown }
-        report.comparison?.setTerms(of: &row, after: others)
+        guard !others.isEmpty else {
+            report.comparison?.setTerms(of: &row, after: others, root: .expected)
+            return
+        }
+        let isOverruled: Bool = row.isShortList && hasWholeList(others, unlike: row)
+        if isOverruled { row.isFinal = false }
+        let wait: HeldWait? = try report.reader?.earlierWait(at: row.position)
+        report.comparison?.setTerms(
+            of: &row, after: others,
+            root: trust.prospect(of: wait, voters: others.lazy.map(\.client), in: report.service))
+        if isOverruled { row.ignored = [report.lease.client] }
+    }
+
+    /// A short list does not replace such a one, whoever has read it.
+    private func hasWholeList(_ votes: [Observation], unlike row: ObservationRow) -> Bool {
+        context.version.includes(.endingWaits)
+            && votes.contains {
+                $0.row.isWholeList && !$0.row.agrees(with: row) && !trust.statuses.quarantined.contains($0.client)
+            }
     }
 
     /// A found id or name counts when its verdict does.

@@ -44,7 +44,9 @@ struct LeaseEnding: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, U
         try raiseMarked(&bucket)
 
         guard bucket.observed, let service = context.service(name) else { return wasObserved }
-        try hooks.resultsLeftUndecided(in: &bucket, by: lease, for: service)
+        let isGivenBack: Bool = how == .givenBack || how == .releasedByReport
+        let ending = HeldWait.Interruption(by: lease, isGivenBack: isGivenBack, spansDowntime: expiredInDowntime(lease))
+        try hooks.resultsLeftUndecided(in: &bucket, after: ending, for: service)
         return isObserved(bucket, how)
     }
 

@@ -92,6 +92,9 @@ extension ShardMachine {
         case .quarantine(let id, let reason): return try home.quarantine(id, for: .stated(reason))
         case .reinstate(let id): return try home.reinstate(id)
         case .vouch(let id, let vouching): return try home.vouch(vouching, for: id)
+        case .attend(let volunteer):
+            try home.reputations.attend(volunteer)
+            return .done
         case .keepSources(let records): return try home.keep(records)
         }
     }
@@ -131,11 +134,7 @@ extension ShardMachine {
         switch event {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared, .measured: try home.take(event)
         case .rootChanged(let client, let status):
-            if try parts.trust.statuses.set(status, of: client)
-                || status.hasLeft && context.version.includes(.safeDefaults)
-            {
-                try parts.trust.review(context.sampledServices)
-            }
+            try parts.acceptance.take(status, of: client)
             if status.vouchedAt == nil || status.hasLeft { try parts.datasets.endPrivateLeases(of: client) }
             try home.take(event)
         case .trustChanged(let client, let status):

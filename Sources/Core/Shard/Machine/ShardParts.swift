@@ -71,6 +71,11 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
         if versionBrings(.openRequests) { datasetPasses.beginReviewOfAnswers() }
         if versionBrings(.downtime) { try restartWaits() }
         try trust.review(oldSampled.filter { !context.sampledServices.contains($0) })
+        if context.version.includes(.endingWaits) {
+            let unsorted = context.sampledServices.filter { versionBrings(.endingWaits) || !oldSampled.contains($0) }
+            try trust.review(unsorted, roles: [.main, .mixed])
+        }
+        if versionBrings(.endingWaits) { try acceptance.searchHeldBuckets() }
         if versionBrings(.taskReasons) { try OldLogTasks(stores: stores).beginTakeover() }
         if context.version.includes(.taskReasons) {
             try CrawlSteering(stores: stores).takeOrders(since: oldServices)
@@ -95,6 +100,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
             try OldLogListFollowing(stores: stores).finishEntry()
         }
         try forming.formDue()
+        try HeldUsers(stores: stores).finishEntry()
         try datasets.finishEntry(in: observations, datasetNeeds)
     }
 
@@ -144,7 +150,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
             try refusals.oldest()?.adding(seconds: Limits.refusalSeconds),
             buckets.exclusions.nextEnd.map(Timestamp.init(milliseconds:)), givingUp, pulse,
             OldLogDiscovery(stores: stores).nextWakeUp, discovery.nextResumption, datasetPasses.nextPeriod,
-            graph.ledger.walkDeadline,
+            graph.ledger.walkDeadline, trust.nextSearch,
         ].compactMap { $0 }.min()
     }
 
@@ -152,6 +158,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
     func purge() throws {
         try buckets.giveUpApart()
         try acceptance.endOverdue()
+        if let due = trust.nextSearch, due <= context.now { try acceptance.searchHeldBuckets() }
         try discovery.resumeIfDue()
         try CrawlWalk(stores: stores).endIfDue()
         try refusals.purge(before: context.now.adding(seconds: -Limits.refusalSeconds), limit: Limits.purgeRows)

@@ -5,7 +5,7 @@ import Values
 struct StatisticsReader: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, UsesTrust {
     let stores: Stores
 
-    private var held: HeldUsers { HeldUsers(stores: stores) }
+    private var confirmations: ConfirmationReader { ConfirmationReader(stores: stores) }
     private var crawls: CrawlReader { CrawlReader(stores: stores) }
 
     /// One service's tasks by state, users by verdict, and oldest waiting time.
@@ -35,7 +35,7 @@ struct StatisticsReader: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeas
         statistics.resultsAccepted = UInt64(users.totals.resultsAccepted)
         statistics.history = users.totals.history
         statistics.trust.services = context.configuration.services.filter(trust.measuresClients).map(trustTotals)
-        statistics.unconfirmed = context.sampledServices.flatMap(held.unconfirmedShares).summed
+        confirmations.addLeftWaiting(to: &statistics)
         var sum = ShardCounts()
         var byVerdict = Verdict.zeroCounts
         for service in queues.counts.keys.sorted() {
@@ -63,7 +63,7 @@ struct StatisticsReader: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeas
         var totals = ServiceTrust(service: service.name)
         totals.trustedClients = trust.statuses.trusted(for: service.name).count
         totals.knownUsers = trust.known.count(in: service.name)
-        for lane in Lane.allCases { held.count(into: &totals, lane: lane) }
+        confirmations.count(into: &totals)
         return totals
     }
 

@@ -34,6 +34,7 @@ struct VersionInForce {
         static var openRequests: Feature { Feature(since: StateVersion.openRequests) }
         static var separateJobs: Feature { Feature(since: StateVersion.separateJobs) }
         static var keptTasks: Feature { Feature(since: StateVersion.keptTasks) }
+        static var endingWaits: Feature { Feature(since: StateVersion.endingWaits) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [

@@ -140,7 +140,7 @@ struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations {
         if !report.lease.isByID, report.reader != nil {
             try keepKnownOptOut(&row, after: votes, ended, report)
         }
-        guard decides(&row, after: votes, &report) else {
+        guard try decides(&row, after: votes, &report) else {
             report.bucket[position].reported = true
             if row.isConditional { report.bucket[position].makeConditional(row.verdict) }
             return
@@ -161,12 +161,12 @@ struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations {
 
     /// Whether `row` completes a verdict: enough distinct clients agree. Also stores in the row how many had to agree.
     private func decides(_ row: inout ObservationRow, after votes: [Observation], _ report: inout ReportInProgress)
-        -> Bool
+        throws -> Bool
     {
         let client = report.lease.client
         let redundancy = report.bucket.redundancy
         let others = votes.isEmpty ? votes : votes.filter { $0.client != client }
-        hooks.setTerms(of: &row, after: others, &report)
+        try hooks.setTerms(of: &row, after: others, &report)
         guard !others.isEmpty else {
             if !row.isFinal {
                 let needsConfirmation: Bool = row.needsSecond || row.hasIgnored || row.isConditional

@@ -31,7 +31,7 @@ private struct RevertJob: PackedRecord {
 /// any leader can continue them.
 ///
 /// Finished jobs stay. They make a repeated order harmless, and they say whose work is distrusted.
-final class RevertJobs: UsesTasks, UsesObservations, UsesChannels, UsesTrust {
+final class RevertJobs: UsesTasks, UsesObservations, UsesChannels, UsesIdentities, UsesTrust {
     /// `turn` orders the unfinished jobs. `revert` is 0 for distrusted work.
     static let tables = """
         CREATE TABLE revert_jobs(
@@ -159,7 +159,7 @@ final class RevertJobs: UsesTasks, UsesObservations, UsesChannels, UsesTrust {
         guard lease.reported, context.refusal(for: marking) == nil else { return }
         let crew: Crew = trust.statuses.crew(of: marking.service)
         let isCrewSmall: Bool =
-            context.version.includes(.roots) && trust.statuses.crewSize(at: context.now) < TrustLimits.countedCrew
+            context.version.includes(.roots) && trust.statuses.crewSize(in: [marking.service]) < TrustLimits.countedCrew
         for user in try reader.users(of: lease, in: work)
         where user.observation != nil && user.current.rests(on: lease.id) {
             let others: [Observation] = try user.current.sources.filter { source in
@@ -171,7 +171,10 @@ final class RevertJobs: UsesTasks, UsesObservations, UsesChannels, UsesTrust {
             // needed.
             let needed: Int = (crew.hasRoot || isCrewSmall) && crew.quarantined.contains(lease.client) ? 2 : 1
             let isUnconfirmed: Bool = others.count < needed && !others.contains(where: \.row.isFinal)
-            if isUnconfirmed { try marker.repeatCheck(of: user.user, marking, origin: .doubt) }
+            guard isUnconfirmed else { continue }
+            try marker.repeatCheck(of: user.user, marking, origin: .doubt)
+            // Its aliases show the same verdict, and need the flag too.
+            if context.version.includes(.endingWaits) { identities.noteChange(of: user.user.uid) }
         }
     }
 

@@ -7,7 +7,8 @@ import Values
 ///
 /// - When sampling is turned off, the last result is accepted. If others differ from it, it is flagged `disputed`.
 /// - When a client is vouched for, its results are accepted.
-/// - When the last vouched client leaves, newcomers that have agreed beside it confirm each other after all.
+/// - Newcomers that have agreed beside a vouched client confirm each other after all, once it has left or has failed at their users.
+/// - A vouched client's conditional result is accepted with its flag, if nobody else is at work or takes it in time.
 /// - When one of a small crew earns trust without a single wrong result, its waiting results are treated like its next ones: a random
 ///   share stays for spot checks, and the rest is accepted. It could not know which of them would be compared.
 /// - A trusted client's undisputed result is accepted when nobody has taken it for two lease durations and the client finds no
@@ -19,21 +20,95 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
         let lease: Int64
     }
 
+    /// What lets the results of one bucket count.
+    private struct Grounds {
+        let crew: Crew
+        /// `nil` outside a held bucket.
+        let wait: HeldWait?
+        /// Whether a trusted client's undisputed result is enough.
+        let byTrust: Bool
+    }
+
     let stores: Stores
 
-    var hasWork: Bool { !trust.reviews.isEmpty || !trust.cleared.isEmpty }
+    var hasWork: Bool { !trust.reviews.isEmpty || !trust.cleared.isEmpty || !trust.due.isEmpty }
 
     func step() throws {
-        try trust.cleared.isEmpty ? reviewNextBuckets() : acceptClearedBuckets()
+        if !trust.cleared.isEmpty { return try acceptClearedBuckets() }
+        try trust.due.isEmpty ? reviewNextBuckets() : acceptDueBuckets()
+    }
+
+    // MARK: What starts an acceptance
+
+    /// Stores a client's new status, and starts what follows from it.
+    func take(_ status: RootStatus, of client: ClientID) throws {
+        let wasVouched: Bool = trust.statuses.isVouched(client)
+        let isNewlyVouched: Bool = try trust.statuses.set(status, of: client)
+        guard context.version.includes(.endingWaits) else {
+            let hasLeft: Bool = status.hasLeft && context.version.includes(.safeDefaults)
+            if isNewlyVouched || hasLeft { try trust.review(context.sampledServices) }
+            return
+        }
+        if isNewlyVouched { try trust.review(context.sampledServices, roles: [.held, .mixed]) }
+        if wasVouched { try searchHeldBuckets() }
+    }
+
+    /// Sees to it that the results of a held bucket are accepted, if they count now or will with time. It reads no table.
+    func watch(_ first: TaskKey, with voters: Voters, after wait: HeldWait, _ crew: Crew) throws {
+        guard context.version.includes(.endingWaits), let isDue = isDue(first, with: voters, after: wait, crew) else {
+            return
+        }
+        if isDue { try trust.setDue(trust.due + [first]) }
+        try trust.setNextSearch(trust.nextSearch ?? context.now.adding(seconds: Limits.confirmationSeconds))
+    }
+
+    /// Watches all held buckets anew. O(held buckets).
+    func searchHeldBuckets() throws {
+        var (due, isAnyWatched): ([TaskKey], Bool) = ([], false)
+        for queue in queues.all where queue.role == .held {
+            let crew: Crew = trust.statuses.crew(of: queue.service)
+            for entry in buckets.ready[queue.id]?.entries ?? [] {
+                guard let voters = trust.confirmations.voters[entry.first],
+                    let isDue = isDue(entry.first, with: voters, after: HeldWait(entry), crew)
+                else { continue }
+                isAnyWatched = true
+                if isDue { due.append(entry.first) }
+            }
+        }
+        // A search must not undo the progress of the steps since the last one.
+        let known: Set<TaskKey> = Set(trust.due)
+        try trust.setDue(trust.due + due.filter { !known.contains($0) })
+        try trust.setNextSearch(isAnyWatched ? context.now.adding(seconds: Limits.confirmationSeconds) : nil)
+    }
+
+    /// Whether the results may count now; `nil` if time alone cannot make them count.
+    private func isDue(_ first: TaskKey, with voters: Voters, after wait: HeldWait, _ crew: Crew) -> Bool? {
+        if voters.includeAny(of: crew.vouched) { return true }
+        let service: ServiceName = tasks.service(of: first)
+        let counting: Int = voters.all.count { !crew.quarantined.contains($0.client) }
+        guard !voters.isDisputed, counting >= max(2, context.settings(service).redundancy) else { return nil }
+        return !crew.hasRoot || trust.prospect(of: wait, voters: [], in: service) == .none
     }
 
     /// Notes the results with which a client waits alone, so that the next steps accept them.
     func clearWaitingResults(of client: ClientID, in services: [ServiceName]) throws {
-        guard trust.statuses.samplesNewcomers else { return }
+        let services: [ServiceName] = services.filter(trust.statuses.samplesNewcomers)
         let held: [TaskKey] = queues.all.filter { $0.role == .held && services.contains($0.service) }
             .flatMap { buckets.ready[$0.id]?.entries.map(\.first) ?? [] }
         let own: [TaskKey] = held.filter { trust.confirmations.voters[$0]?.all.map(\.client) == [client] }
         if !own.isEmpty { try trust.setCleared(trust.cleared + own) }
+    }
+
+    // MARK: Going through buckets
+
+    private func acceptDueBuckets() throws {
+        var left: ArraySlice<TaskKey> = trust.due[...]
+        var rows: Int = 0
+        while rows < Limits.rowsPerEntry, let first = left.popFirst() {
+            guard var bucket = try buckets.table.bucket(at: first) else { continue }
+            rows += try 1 + accept(unconfirmedPositions(in: bucket), in: &bucket, byTrust: false)
+        }
+        try trust.setDue(Array(left))
     }
 
     private func acceptClearedBuckets() throws {
@@ -57,6 +132,11 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
             let later: [TaskKey] = Array(trust.reviews.dropFirst())
             guard var bucket = try buckets.table.bucket(from: next) else { return try trust.setReviews(later) }
             rows += try 1 + accept(unconfirmedPositions(in: bucket), in: &bucket, byTrust: false)
+            if bucket.state == .ready, bucket.observed, queues[bucket.queue].role != .held {
+                // At the end of the log entry, its users with a result are held.
+                buckets.offer(bucket)
+                rows += bucket.waiting
+            }
             try trust.setReviews([bucket.end] + later)
         }
     }
@@ -90,9 +170,9 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     func wouldEndLoneWait(for order: GrantOrder) throws -> Bool {
         try overdueBuckets(ofLoneVoterOf: order).contains { first in
             guard let bucket = try buckets.table.bucket(at: first) else { return false }
-            let crew: Crew = trust.statuses.crew(of: order.service)
+            let grounds: Grounds = grounds(for: bucket, byTrust: true)
             return try unconfirmedPositions(in: bucket).contains {
-                try acceptable(first.advanced(by: $0), crew, byTrust: true) != nil
+                try acceptable(first.advanced(by: $0), grounds) != nil
             }
         }
     }
@@ -116,22 +196,32 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
         }
     }
 
+    // MARK: Accepting
+
+    private func grounds(for bucket: Bucket, byTrust: Bool) -> Grounds {
+        Grounds(
+            crew: trust.statuses.crew(of: tasks.service(of: bucket.first)),
+            wait: queues[bucket.queue].role == .held ? HeldWait(bucket) : nil, byTrust: byTrust)
+    }
+
     private func unconfirmedPositions(in bucket: Bucket) -> [Int] {
-        bucket.outcomes.indices.filter { position in
+        let isHeld: Bool = queues[bucket.queue].role == .held
+        return bucket.outcomes.indices.filter { position in
             let outcome = bucket[position]
+            guard isHeld else { return outcome.failure == .noAgreement }
             if outcome == .withdrawn { return context.version.includes(.taskReasons) }
             return outcome.isWaiting ? !outcome.isMismatched : outcome.failure == .noAgreement
         }
     }
 
     /// What accepting the task's result would decide; `nil` if it may not be accepted.
-    private func acceptable(_ key: TaskKey, _ crew: Crew, byTrust: Bool) throws
+    private func acceptable(_ key: TaskKey, _ grounds: Grounds) throws
         -> (uid: Int64, check: Check, report: Report, agreeing: [Observation])?
     {
         var checks: CheckReader = CheckReader(upTo: key, in: observations)
         guard let uid = try tasks.table.task(key)?.uid, let user = try users.find(uid: uid),
             try tasks.latest(of: user, service: tasks.service(of: key)) == key, let check = try checks.next(),
-            let (report, agreeing) = decision(in: check, of: user, crew, byTrust: byTrust)
+            let (report, agreeing) = decision(in: check, of: user, grounds)
         else { return nil }
         return (uid, check, report, agreeing)
     }
@@ -142,11 +232,11 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     /// - Parameter byTrust: whether a trusted client's undisputed result is enough.
     private func accept(_ positions: [Int], in bucket: inout Bucket, byTrust: Bool) throws -> Int {
         let service: ServiceName = tasks.service(of: bucket.first)
-        let crew: Crew = trust.statuses.crew(of: service)
+        let grounds: Grounds = grounds(for: bucket, byTrust: byTrust)
         var changes: [Report: [Int: ObservationRow]] = [:]
         for position in positions {
             let key: TaskKey = bucket.first.advanced(by: position)
-            guard let (uid, check, report, agreeing) = try acceptable(key, crew, byTrust: byTrust),
+            guard let (uid, check, report, agreeing) = try acceptable(key, grounds),
                 let row = agreeing.last?.row
             else { continue }
             let old: Verdict? = try observations.currentVerdict(upTo: key, service: service).verdict
@@ -166,21 +256,16 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
 
     /// The observations that make a verdict once the last one is accepted, and the report that stores it. The last one
     /// is returned in its accepted form.
-    private func decision(in check: Check, of user: UserRow, _ crew: Crew, byTrust: Bool) -> (Report, [Observation])? {
+    private func decision(in check: Check, of user: UserRow, _ grounds: Grounds) -> (Report, [Observation])? {
         func counts(_ observation: Observation) -> Bool { observation.counts(for: user, asOf: nil) }
         let all: [Observation] = Quorum(check.tasks.flatMap(\.observations).filter(counts)).votes
-        let votes: [Observation] = all.filter { !$0.row.isConditional && !crew.quarantined.contains($0.client) }
-        let vouched: Observation? = votes.last { crew.vouched.contains($0.client) && $0.row.verdict != .unknown }
-        let isPairWithoutRoot: Bool =
-            votes.count > 1 && !votes.isDisputed && !crew.hasRoot && context.version.includes(.safeDefaults)
-        let mayAccept: Bool =
-            context.settings(check.tasks[0].service).trust == .off || isPairWithoutRoot
-            || byTrust && !votes.isDisputed && votes.contains { crew.trusted.contains($0.client) }
-        guard var chosen = vouched ?? (mayAccept ? votes.last : nil) else { return nil }
+        let service: ServiceName = check.tasks[0].service
+        guard
+            var chosen = acceptedVote(among: all, in: service, grounds)
+                ?? acceptedConditional(among: all, in: service, grounds)
+        else { return nil }
         chosen.row.needsSecond = false
-        chosen.row.isFinal = vouched != nil
-        chosen.row.ignored = all.map(\.client).filter(crew.quarantined.contains)
-        if vouched == nil, votes.isDisputed { chosen.row.details.flags.append(AnswerFlag.disputed.rawValue) }
+        chosen.row.ignored = all.map(\.client).filter(grounds.crew.quarantined.contains)
 
         var changed: [ObservedTask] = check.tasks
         guard let place = changed.lastIndex(where: { $0.observations.contains { $0.lease == chosen.lease } }),
@@ -191,5 +276,49 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
             agreeing.last?.lease == chosen.lease
         else { return nil }
         return (Report(bucket: bucket, lease: chosen.leaseNumber), agreeing)
+    }
+
+    /// The vote that may decide, with its flags.
+    private func acceptedVote(among all: [Observation], in service: ServiceName, _ grounds: Grounds) -> Observation? {
+        let crew: Crew = grounds.crew
+        var votes: [Observation] = all.filter { !$0.row.isConditional && !crew.quarantined.contains($0.client) }
+        if context.version.includes(.endingWaits) { votes = votes.withoutShortLists }
+        if var vouched = votes.last(where: { crew.vouched.contains($0.client) && $0.row.verdict != .unknown }) {
+            vouched.row.isFinal = true
+            return vouched
+        }
+
+        let hasRoot: Bool =
+            crew.hasRoot && trust.prospect(of: grounds.wait, voters: all.map(\.client), in: service) != .none
+        let isPairWithoutRoot: Bool =
+            votes.count > 1 && !votes.isDisputed && !hasRoot && context.version.includes(.safeDefaults)
+        let isTrusted: Bool =
+            grounds.byTrust && !votes.isDisputed && votes.contains { crew.trusted.contains($0.client) }
+        guard context.settings(service).trust == .off || isPairWithoutRoot || isTrusted, var last = votes.last else {
+            return nil
+        }
+        last.row.isFinal = false
+        if votes.isDisputed { last.row.details.flags.append(AnswerFlag.disputed.rawValue) }
+        return last
+    }
+
+    /// A vouched client's conditional result, as a verdict with the flag `conditional`. Other volunteers get some time to
+    /// find one that holds for everybody.
+    private func acceptedConditional(among all: [Observation], in service: ServiceName, _ grounds: Grounds)
+        -> Observation?
+    {
+        guard context.version.includes(.endingWaits) else { return nil }
+        let isAlone: Bool = trust.statuses.workers(in: [service]) <= 1
+        let hasWaited: Bool =
+            grounds.wait.map { $0.seconds(until: context.now) >= context.settings(service).patienceSeconds } ?? true
+        guard isAlone || hasWaited,
+            var vote = all.last(where: { $0.row.isConditional && grounds.crew.vouched.contains($0.client) })
+        else {
+            return nil
+        }
+        vote.row.followsChecker = false
+        vote.row.isFinal = true
+        vote.row.details.flags.append(AnswerFlag.conditional.rawValue)
+        return vote
     }
 }

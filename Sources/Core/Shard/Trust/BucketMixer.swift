@@ -45,7 +45,7 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
             let task: TaskKey = try builder.append(row.uid, row.answer.user, .known, previous: nil)
             try trust.known.show(row.uid, to: order.client, as: task)
         }
-        let isSampled: Bool = trust.statuses.samplesNewcomers
+        let isSampled: Bool = trust.statuses.samplesNewcomers(in: service.name)
         for offer in offers where builder.bucket.count < size {
             if isSampled {
                 try builder.sample(offer.count, from: offer.bucket)
@@ -74,9 +74,10 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
     }
 
     /// A client that only confirms must count as present before the first result, or newcomers would confirm each other.
-    /// Its reservation does that, although the grant is refused.
+    /// Its reservation does that, although the grant is refused. A node says by itself where it is present.
     private var mustAnnounceItself: Bool {
         service.settings.trust == .sampled && !trust.statuses.isPresent(order.client, in: service.name)
+            && trust.statuses.role(of: order.client).node == nil
     }
 
     /// Whether lease sizes are varied, so that a client cannot recognise a spot check by its small lease. This is not
@@ -84,7 +85,7 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
     private var variesSizes: Bool {
         service.settings.trust == .sampled && size > Limits.smallLease
             && queues.counts[service.name]?.marked ?? 0 > 2 * Limits.smallLease
-            && trust.statuses.crewSize(at: context.now) > 1
+            && trust.statuses.crewSize(in: [service.name]) > 1
     }
 
     /// A limit on the new users in a lease; `nil` for a full lease. A shard's last users are leased about half at a
@@ -93,8 +94,9 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
     private func portion(of base: Bucket) -> Int? {
         guard base.isFresh, variesSizes else { return nil }
         guard !isVouched else {
-            let roots: Int = trust.statuses.crew(of: service.name).vouched.count
-            return trust.statuses.workers(at: context.now) > roots ? Limits.vouchedSample : nil
+            let crew: Crew = trust.statuses.crew(of: service.name)
+            let roots: Int = crew.vouched.count - crew.away.count
+            return trust.statuses.workers(in: [service.name]) > roots ? Limits.vouchedSample : nil
         }
         var left: Int = queues[queue].waiting
         for entry in buckets.ready[queue]?.entries ?? [] where entry.isFresh {

@@ -40,7 +40,7 @@ final class Comparison {
     /// Stores in `row` what it needs to make a verdict, so that later changes of trust do not change the history.
     ///
     /// The spot check is drawn here, when the client can no longer change its answer.
-    func setTerms(of row: inout ObservationRow, after others: [Observation]) {
+    func setTerms(of row: inout ObservationRow, after others: [Observation], root: RootProspect) {
         row.ignored = isQuarantined ? [lease.client] : others.compactMap { counts($0) ? nil : $0.client }
         guard isSampled, !row.isFinal else { return }
         let position: Int = row.position
@@ -49,17 +49,17 @@ final class Comparison {
         }
         row.needsSecond = !isTrusted || others.contains { counts($0) && !$0.row.isConditional } || isDrawn
         // Newcomers do not confirm each other. A trusted client's confirmation is drawn for a spot check like its other results.
-        guard crew.hasRoot, !isQuarantined,
+        guard crew.hasRoot, root != .none, !isQuarantined,
             !isTrusted || !others.contains(where: { crew.trusted.contains($0.client) }) && isDrawn
         else { return }
         row.ignored = others.map(\.client).filter { !crew.trusted.contains($0) }
     }
 
-    /// Records how an observation compares with the earlier ones. Conditional results are no evidence, and neither is
-    /// an opting out that one of the two could not see.
+    /// Records how an observation compares with the earlier ones. An opting out that one of the two could not see is
+    /// no evidence.
     func compare(_ own: Observation, with others: [Observation], decides: Bool) {
-        let earlier = others.filter { !$0.row.isConditional && !$0.yields(to: own) && !own.yields(to: $0) }
-        guard !earlier.isEmpty, !own.row.isConditional else { return }
+        let earlier = others.filter { isEvidence($0.row) && !$0.yields(to: own) && !own.yields(to: $0) }
+        guard !earlier.isEmpty, isEvidence(own.row) else { return }
         let all = earlier + [own]
         for vote in earlier {
             let agreement = Agreement(compared: 1, agreed: vote.row.agrees(with: own.row) ? 1 : 0)
@@ -113,6 +113,11 @@ final class Comparison {
                 crew.hasRoot ? .measured(client: compared.client, found) : .compared(client: compared.client, found)
             channels.emit(event, to: compared.home)
         }
+    }
+
+    /// A conditional result depends on who has asked, and a short list on what the platform has shown to that client.
+    private func isEvidence(_ row: ObservationRow) -> Bool {
+        !row.isConditional && !(row.isShortList && context.version.includes(.endingWaits))
     }
 
     private func counts(_ vote: Observation) -> Bool { !trust.statuses.quarantined.contains(vote.client) }

@@ -4,9 +4,10 @@ import Values
 
 /// The users that have a result and wait for another client.
 ///
-/// They wait in *held* buckets, one for each set of voters. A held bucket is never leased, because its size would
+/// They wait in *held* buckets, one for each set of voters and ``HeldWait``, whatever has brought them there (I30).
+/// A held bucket is never leased, because its size would
 /// reveal it. ``BucketMixer`` moves its users into ordinary leases.
-struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTrust {
+struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTasks, UsesTrust {
     /// Users of one held bucket that a client may get.
     struct Offer {
         var bucket: TaskKey
@@ -15,12 +16,18 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
         var isDue: Bool
     }
 
+    /// What the users of one held bucket have in common.
+    private struct Group: Hashable {
+        let voters: Voters
+        let wait: HeldWait
+    }
+
     let stores: Stores
 
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
 
-    /// Oldest first. The epoch of a held bucket is the time at which it was made.
-    private func entries(of service: ServiceName, lane: Lane) -> [ReadyBuckets.Entry] {
+    /// Those that have waited longest come first.
+    func entries(of service: ServiceName, lane: Lane) -> [ReadyBuckets.Entry] {
         queues.find(Marking(service: service, lane: lane), role: .held).flatMap { buckets.ready[$0]?.entries }
             ?? []
     }
@@ -28,14 +35,30 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
     /// Whether any user waits in the service and lane of the order.
     func hasUsers(for order: GrantOrder) -> Bool { !entries(of: order.service, lane: order.lane).isEmpty }
 
+    /// Holds the users with a result that this log entry has put into other buckets, as an urgent order or an undo does.
+    func finishEntry() throws {
+        try buckets.takeBucketsWithResults { first in
+            guard context.version.includes(.endingWaits), let service = context.service(tasks.service(of: first)),
+                service.settings.trust == .sampled, var bucket = try buckets.table.bucket(at: first),
+                bucket.state == .ready
+            else { return }
+            let waiting: Int = bucket.waiting
+            try collect(from: &bucket, for: service, lane: tasks.lane(of: first))
+            if bucket.waiting < waiting { try buckets.readyChanged(&bucket) }
+        }
+    }
+
     /// Moves the waiting users that have a result out of a bucket without a live lease. The caller saves the bucket.
-    func collect(from bucket: inout Bucket, for service: Service, lane: Lane, wasSampled: Bool = false) throws {
+    func collect(
+        from bucket: inout Bucket, for service: Service, lane: Lane, wasSampled: Bool = false,
+        after ending: HeldWait.Interruption? = nil
+    ) throws {
         let settings: ServiceSettings = service.settings
         guard settings.trust == .sampled || wasSampled, bucket.observed, bucket.waiting > 0 else { return }
         let crew: Crew = trust.statuses.crew(of: service.name)
         var reader = try VoteReader(bucket, in: observations)
         var networks: [LeaseID: Source?] = [:]
-        var positions: [Voters: [Int]] = [:]
+        var positions: [Group: [Int]] = [:]
         for position in bucket.outcomes.indices where bucket[position].isWaiting {
             let votes = try reader.votes(at: position).votes
             guard !votes.isEmpty else { continue }
@@ -47,12 +70,14 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
             // Conditional results are never evidence. If they repeat, they are doubted: otherwise one person under a few
             // names could make every user fail.
             let isDoubted = counting.count(where: \.row.isConditional) > 1
+            var compared: [Observation] = counting.filter { !$0.row.isConditional }
+            if context.version.includes(.endingWaits) { compared = compared.withoutShortLists }
             var voters = Voters(
                 all: try votes.map {
                     isDoubted || !$0.row.isConditional
                         ? try voter($0, in: service.name, &networks) : .init(client: $0.client)
                 },
-                isDisputed: isDoubted || counting.filter { !$0.row.isConditional }.isDisputed)
+                isDisputed: isDoubted || compared.isDisputed)
             voters.isSpotCheck =
                 crew.hasRoot && counting.contains { !$0.row.isConditional && crew.trusted.contains($0.client) }
             if bucket[position].isMismatched {
@@ -60,28 +85,39 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
                 voters.all += try mismatches.current(of: uid).map { Voters.Voter(client: $0.client) }
             }
             bucket[position].endLease()
-            positions[voters, default: []].append(position)
+            var wait = HeldWait(since: context.now)
+            if let ending, context.version.includes(.endingWaits), let earlier = try reader.earlierWait(at: position) {
+                wait = earlier.resumed(
+                    after: ending, hasResult: votes.last?.lease == ending.lease.id,
+                    isByRoot: crew.vouched.contains(ending.lease.client), at: context.now)
+            }
+            positions[Group(voters: voters, wait: wait), default: []].append(position)
         }
         // Fewer clients can confirm the users that are found only by their ids, so those are held apart.
         let nameless: Set<Int> = try Set(buckets.positionsThatNeedIDs(in: bucket))
-        for (voters, positions) in positions.sorted(by: { $0.value[0] < $1.value[0] }) {
+        for (group, positions) in positions.sorted(by: { $0.value[0] < $1.value[0] }) {
             for part in [positions.filter { !nameless.contains($0) }, positions.filter(nameless.contains)]
             where !part.isEmpty {
                 var builder = try BucketBuilder(.held, Marking(service: service.name, lane: lane), in: buckets)
                 builder.bucket.needsID = nameless.contains(part[0])
+                group.wait.store(in: &builder.bucket)
                 try builder.move(part, from: &bucket)
-                try trust.confirmations.add(voters, of: try builder.finish().first)
+                let first: TaskKey = try builder.finish().first
+                try trust.confirmations.add(group.voters, of: first)
+                try Acceptance(stores: stores).watch(first, with: group.voters, after: group.wait, crew)
             }
         }
     }
 
     /// The same at the end of a lease. If sampling was turned off meanwhile, the results are then accepted.
-    func collect(from bucket: inout Bucket, after lease: Lease, for service: Service, lane: Lane) throws {
+    func collect(from bucket: inout Bucket, after ending: HeldWait.Interruption, for service: Service, lane: Lane)
+        throws
+    {
         let wasSampled: Bool =
             try service.settings.trust == .off && context.version.includes(.roots) && bucket.observed
             && bucket.waiting > 0
-            && trust.confirmations.network(of: lease, in: service.name) != nil
-        try collect(from: &bucket, for: service, lane: lane, wasSampled: wasSampled)
+            && trust.confirmations.network(of: ending.lease, in: service.name) != nil
+        try collect(from: &bucket, for: service, lane: lane, wasSampled: wasSampled, after: ending)
         if wasSampled { try trust.review([service.name]) }
     }
 
@@ -118,11 +154,13 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
         var room = limit
         for entry in entries {
             guard room > 0 else { break }
-            let seconds = Int(context.now.milliseconds - entry.epoch) / 1000
-            guard let voters = trust.confirmations.voters[entry.first], confirmer.mayConfirm(voters, after: seconds),
-                !buckets.isBarred(order, from: entry)
+            guard let voters = trust.confirmations.voters[entry.first] else { continue }
+            let wait = HeldWait(entry)
+            let seconds: Int = wait.seconds(until: context.now)
+            let root: RootProspect = trust.prospect(of: wait, voters: voters.all.lazy.map(\.client), in: service.name)
+            guard confirmer.mayConfirm(voters, after: seconds, root: root), !buckets.isBarred(order, from: entry)
             else { continue }
-            let count = min(largestOffer(of: entry, by: voters, in: crew), isCrowded ? portion : room, room)
+            let count = min(largestOffer(of: entry, by: voters, in: crew, order), isCrowded ? portion : room, room)
             let isDue = voters.isDisputed || !voters.includeAny(of: crew.trusted) || seconds >= Limits.spotCheckSeconds
             offers.append(Offer(bucket: entry.first, count: count, isDue: isDue))
             room -= count
@@ -136,40 +174,22 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTru
             guard let voters = trust.confirmations.voters[entry.first],
                 let priority = VouchedPriority(of: voters, for: order.client, in: crew)
             else { continue }
-            share.add(largestOffer(of: entry, by: voters, in: crew), of: entry.first, as: priority)
+            // What one of them has given back goes to the other volunteers next, and keeps it from nothing else.
+            if let returned = entry.returnedAt, context.now < returned.adding(seconds: Limits.returnedSeconds) {
+                continue
+            }
+            share.add(
+                largestOffer(of: entry, by: voters, in: crew, order), of: entry.first,
+                as: entry.returnedAt == nil ? priority : .rest)
         }
         return share
     }
 
     /// A newcomer's results go out in small parts, because most need no confirmation once it is trusted.
-    private func largestOffer(of entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew) -> Int {
-        let isSampled: Bool = voters.areOneNewcomer(in: crew) && trust.statuses.samplesNewcomers
+    private func largestOffer(of entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew, _ order: GrantOrder)
+        -> Int
+    {
+        let isSampled: Bool = voters.areOneNewcomer(in: crew) && trust.statuses.samplesNewcomers(in: order.service)
         return isSampled ? min(entry.waiting, Limits.newcomerSample) : entry.waiting
-    }
-
-    /// The clients whose results are left waiting, and would count if they were vouched for. The largest shares come first.
-    func unconfirmedShares(in service: ServiceName) -> [UnconfirmedShare] {
-        let crew: Crew = trust.statuses.crew(of: service)
-        let due: Timestamp = context.now.adding(seconds: crew.hasRoot ? -Limits.confirmationSeconds : 1)
-        var shares: [UnconfirmedShare] = []
-        for entry in Lane.allCases.flatMap({ entries(of: service, lane: $0) }) where entry.epoch <= due.milliseconds {
-            // In a dispute, the client with the most results may well be the liar.
-            guard let voters = trust.confirmations.voters[entry.first], !voters.isDisputed else { continue }
-            for voter in voters.all where voter.network != nil {
-                guard !crew.quarantined.contains(voter.client), !crew.vouched.contains(voter.client) else { continue }
-                shares.append(UnconfirmedShare(client: voter.client, service: service, users: entry.waiting))
-            }
-        }
-        return shares.summed
-    }
-
-    func count(into totals: inout ServiceTrust, lane: Lane) {
-        for entry in entries(of: totals.service, lane: lane) {
-            if trust.confirmations.voters[entry.first]?.isDisputed == true {
-                totals.awaitingThird += entry.waiting
-            } else {
-                totals.awaitingSecond += entry.waiting
-            }
-        }
     }
 }

@@ -24,8 +24,10 @@ final class Reputations {
         }
 
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-            try Self(
+            var roots = try Self(
                 status: coder.next(\.status), isWithdrawn: coder.next(\.isWithdrawn), credits: coder.next(\.credits))
+            roots.status.role = try coder.trailing(\.status.storedRole)?.value ?? ClientRole()
+            return roots
         }
     }
 
@@ -73,7 +75,15 @@ final class Reputations {
         sql = context.sql
     }
 
-    func reliability(of client: ClientID) throws -> Reliability? { try find(client)?.reliability }
+    /// As the operator sees it. A dispute with a client that was quarantined since is no longer open.
+    func reliability(of client: ClientID) throws -> Reliability? {
+        guard var shown = try find(client)?.reliability else { return nil }
+        let opponents: [ClientAgreement] = shown.partners.filter { !statuses.quarantined.contains($0.client) }
+        if opponents.count < shown.partners.count {
+            shown.disputes = min(shown.disputes, opponents.reduce(0) { $0 + $1.agreement.disagreed })
+        }
+        return shown
+    }
 
     /// The totals of this shard's clients. O(clients).
     func totals() throws -> TrustTotals {
@@ -114,7 +124,7 @@ final class Reputations {
             }
             let regime = Regime(
                 rootCredit: hasRoot ? reputation.roots[credit: index] : nil,
-                crew: context.version.includes(.roots) ? smallCrew(rivalry(of: reputation)) : nil)
+                crew: context.version.includes(.roots) ? smallCrew(around: reputation) : nil)
             let background = TrackRecord.Background(
                 settings: settings, known: reputation.reliability.known, partners: reputation.reliability.partners,
                 trusted: statuses.trusted(for: evidence.service), quarantined: statuses.quarantined)
@@ -128,24 +138,27 @@ final class Reputations {
         Rivalry(among: reputation.reliability.partners, quarantined: statuses.quarantined, majority: statuses.majority)
     }
 
-    private func smallCrew(_ rivalry: Rivalry) -> SmallCrew? {
-        SmallCrew(
-            size: statuses.crewSize(at: context.now), workers: statuses.workers(at: context.now), rivalry: rivalry)
+    private func smallCrew(around reputation: Reputation) -> SmallCrew? {
+        let services: [ServiceName] = reputation.tracks.map(\.service)
+        return SmallCrew(
+            size: statuses.crewSize(in: services), workers: statuses.workers(in: services),
+            rivalry: rivalry(of: reputation))
     }
 
     private func camp(of reputation: Reputation) -> Camp {
         guard context.version.includes(.roots) else { return .none }
-        let rivalry: Rivalry = rivalry(of: reputation)
-        return smallCrew(rivalry)?.camp ?? Crowd().camp(of: rivalry)
+        return smallCrew(around: reputation)?.camp ?? Crowd().camp(of: rivalry(of: reputation))
     }
 
     /// Lets the shards count a client among the crew, unless enough others are counted.
     func noteWork(of client: ClientID, isAsking: Bool) throws {
         guard context.version.includes(.roots) else { return }
         let status: RootStatus = try find(client)?.roots.status ?? RootStatus()
+        // A node's volunteer is counted by its role.
+        guard status.role.node == nil || status.vouchedAt == nil else { return }
         let isFresh: Bool = status.seenAt.map { $0.adding(seconds: Limits.presenceSeconds / 4) > context.now } ?? false
         guard !isFresh || isAsking && !status.hasAskedForWork,
-            statuses.crewSize(at: context.now, within: Limits.presenceSeconds / 2) < TrustLimits.countedCrew
+            statuses.crewSize(in: [], within: Limits.presenceSeconds / 2) < TrustLimits.countedCrew
         else { return }
         try update(client) { ($0.roots.status.seenAt, $0.roots.status.hasAskedForWork) = (context.now, isAsking) }
     }
@@ -157,10 +170,17 @@ final class Reputations {
     /// Whether the shards know the client as vouched for, and not as quarantined. It reads no table.
     func isRoot(_ client: ClientID) -> Bool { statuses.isVouched(client) }
 
-    /// Returns whether anything has changed.
+    /// The same for a node's own volunteer.
+    func isVolunteerOfNode(_ client: ClientID) -> Bool { statuses.role(of: client).node != nil && isRoot(client) }
+
+    /// Returns whether the client's being vouched for has changed.
     func vouch(_ vouching: Vouching, for client: ClientID) throws -> Bool {
         let roots: Roots = try find(client)?.roots ?? Roots()
         let isVouched: Bool = vouching != .withdrawn
+        let isOwn: Bool = vouching == .own || isVouched && roots.status.role.isOperatorsOwn
+        if isOwn != roots.status.role.isOperatorsOwn {
+            try update(client) { $0.roots.status.role.isOperatorsOwn = isOwn }
+        }
         guard isVouched != (roots.status.vouchedAt != nil), vouching != .invited || !roots.isWithdrawn else {
             return false
         }
@@ -169,6 +189,15 @@ final class Reputations {
             ($0.roots.status.vouchedAt, $0.roots.status.visits) = (isVouched ? context.now : nil, [])
         }
         return true
+    }
+
+    func attend(_ volunteer: NodeVolunteer) throws {
+        try update(volunteer.client) {
+            $0.roots.status.role.node = volunteer.node
+            $0.roots.status.role.services = volunteer.services
+            $0.roots.status.seenAt = nil
+        }
+        if !volunteer.services.isEmpty { _ = try vouch(.invited, for: volunteer.client) }
     }
 
     /// Lets the shards know that a vouched client is still at work.
@@ -224,7 +253,7 @@ final class Reputations {
     func victims() throws -> [(client: ClientID, service: ServiceName)] {
         try statuses.quarantined.sorted().compactMap { client in
             guard let reputation = try find(client) else { return nil }
-            let hasOnlyRivals: Bool = smallCrew(rivalry(of: reputation))?.isOutnumbered == false
+            let hasOnlyRivals: Bool = smallCrew(around: reputation)?.isOutnumbered == false
             let doubted: Set<ClientID> = statuses.quarantined.union(hasOnlyRivals ? statuses.contested : [])
             let excused: Int = statuses.withFallenRoots(among: reputation.reliability.partners).disagreed
             return reputation.tracks.first { $0.isAccused(mostlyBy: doubted, excused: excused) }.map {

@@ -30,6 +30,11 @@ struct Observation {
     }
 }
 
+extension [Observation] {
+    /// The votes that say something about each other. A short list cannot contradict a whole one.
+    var withoutShortLists: [Observation] { contains(where: \.row.isWholeList) ? filter { !$0.row.isShortList } : self }
+}
+
 /// The rule that says which observations of a task make its verdict.
 ///
 /// It depends only on the stored observations. So a report and the history, which is derived later, always agree.
@@ -96,6 +101,14 @@ struct VoteReader {
             next = try store.tasks.task(before: moved.task)
         }
         return (Quorum(said.filter { !$0.isReverted }).votes, next)
+    }
+
+    /// The wait of a user that came here from a held bucket. Call it after ``votes(at:)``, which reads that bucket.
+    func earlierWait(at position: Int) throws -> HeldWait? {
+        guard !read[0].tasks.isEmpty, let key = try store.tasks.task(before: read[0].tasks[position]),
+            store.tasks.queues[key.queue].role == .held
+        else { return nil }
+        return read.last { $0.bucket.position(of: key) != nil }.map { HeldWait($0.bucket) }
     }
 
     /// The observations of a task that was moved, and the task itself if it may have a predecessor; `nil` if it was not

@@ -153,6 +153,15 @@ struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGra
             .reduce(answer(to: question, about: user, findings)) { $0.orNewer($1) }
     }
 
+    /// Whether an operator's own client has found the verdict that is shown.
+    func isOwnCheck(of user: UserRow, asOf: Timestamp?) throws -> Bool {
+        let findings: Findings = try observations.findings(of: user, on: .dm, asOf: asOf)
+        guard let shown = findings.shown, observations.statuses.role(of: shown.client).isOperatorsOwn else {
+            return false
+        }
+        return try asOf != nil || latestAnswer(to: .dm, about: user, findings).checkedAt == shown.at
+    }
+
     /// What the user's own checks say.
     func ownAnswer(about user: UserRow, to question: Question) throws -> QuestionAnswer {
         try answer(to: question, about: user, observations.findings(of: user, on: question))

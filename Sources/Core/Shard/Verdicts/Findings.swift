@@ -22,6 +22,8 @@ struct Findings {
     private var isContested: Bool = false
     /// Whether all its clients are quarantined.
     private var isDiscredited: Bool = false
+    /// Whether the latest verdict is in doubt, and the check that repeats it has no result yet.
+    private var isAskedAgain: Bool = false
     /// Reads the decisions before `decision`; `nil` if there are none.
     private var past: DecisionReader?
 
@@ -51,6 +53,12 @@ struct Findings {
         }
         // A vote that came after the verdict of its check waits for nothing.
         if state == .done { undecided = [] }
+
+        guard store.context.version.includes(.endingWaits) else { return }
+        if !undecided.isEmpty { undecided = undecided.withoutShortLists }
+        // The client was vouched for when it decided, whatever has become of it.
+        if decision?.row.isFinal == true { isContested = false }
+        if decision != nil, asOf == nil { isAskedAgain = try store.tasks.openRequests(after: self).contains(.doubt) }
     }
 
     /// Returns the check's decisions before its last one, oldest first.
@@ -103,7 +111,7 @@ struct Findings {
         if state == .failed { flags.insert(.failed) }
         if conditional != nil { flags.insert(.conditional) }
         if !undecided.isEmpty { flags.insert(isDisputed ? .disputed : .unconfirmed) }
-        if isDiscredited, state != .done { flags.insert(.unconfirmed) }
+        if isAskedAgain || isDiscredited && state != .done { flags.insert(.unconfirmed) }
         if isContested, conditional == nil { flags.insert(.disputed) }
         if shown?.row.verdict == .skipped { flags.insert(.listSkipped) }
         return flags

@@ -79,6 +79,9 @@ struct ObservationRow: Equatable {
     var isConditional: Bool { verdict.isConditional(followsChecker: followsChecker) }
     var isConclusive: Bool { verdict.isConclusive(followsChecker: followsChecker) }
 
+    var isShortList: Bool { verdict == .listed && details.isListShort }
+    var isWholeList: Bool { verdict == .listed && !details.isListShort }
+
     /// Whether two clients found the same.
     func agrees(with other: ObservationRow) -> Bool {
         if box.isPresent, let account, let found = other.account, account != found { return false }

@@ -31,7 +31,7 @@ final class ObservationStore {
     let recentChecks: RecentChecks = RecentChecks()
     private var cache: ObservationCache = ObservationCache()
 
-    private let context: ShardContext
+    let context: ShardContext
     let tasks: TaskStore
     let statuses: TrustStatuses
     private let leases: LeasesTable

@@ -14,6 +14,8 @@ package struct Registration: Hashable, Sendable, NumberedRecord {
     package var invite: InviteID?
     /// `nil` keeps the client's display name, and an empty text removes it.
     package var displayName: String?
+    /// Whether a node registers its own volunteer, whose secret is new at each start. From state version 17 on.
+    package var isByNode: Bool = false
 
     package init(screenName: String, secret: SecretHash, capability: Capability?, invited: Bool) {
         self.screenName = screenName
@@ -31,6 +33,7 @@ package struct Registration: Hashable, Sendable, NumberedRecord {
         let invite = try coder.field(70) { $0.invite.map { LittleEndian($0.rawValue) } }
         registration.invite = invite.map { InviteID(rawValue: $0.value) }
         registration.displayName = try coder.field(120, \.displayName)
+        registration.isByNode = try coder.field(130, \.isByNode)
         return registration
     }
 

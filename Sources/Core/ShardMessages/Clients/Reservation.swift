@@ -88,6 +88,8 @@ package struct ReserveAnswer: Hashable, Sendable, PackedRecord {
     /// For a known idempotency key: the slots that it opened, in order, including closed ones. `slots` is then empty.
     package var replay: [ReplayedSlot]?
     package var isVouched: Bool = false
+    /// Whether the client is a node's own vouched volunteer, which uses no network's budget.
+    package var isOfNode: Bool = false
 
     package init(
         cap: Int, outstanding: Int, slots: [SlotAsk], retryAfterSeconds: Int? = nil, replay: [ReplayedSlot]? = nil
@@ -108,6 +110,7 @@ package struct ReserveAnswer: Hashable, Sendable, PackedRecord {
         answer.users = try coder.next(\.users)
         answer.replay = try coder.next(\.replay)
         answer.isVouched = try coder.trailing { $0.isVouched ? true : nil } ?? false
+        answer.isOfNode = try coder.trailing { $0.isOfNode ? true : nil } ?? false
         return answer
     }
 }

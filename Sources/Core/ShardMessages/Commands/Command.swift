@@ -86,6 +86,9 @@ package indirect enum Command: Hashable, Sendable {
     case quarantine(ClientID, reason: String)
     case reinstate(ClientID)
     case vouch(ClientID, Vouching)
+    /// Says for which services a node's own volunteer works now, and vouches for it like an invite. The client need not have
+    /// registered yet.
+    case attend(NodeVolunteer)
     /// Stores the usage of the networks that belong to this shard, for the next leader.
     case keepSources([SourceRecord])
 
@@ -137,6 +140,8 @@ extension Command {
         case .revert, .undoRevert: Needs(pendingEvents: true)
         case .addKnown(_, let service), .graph(.discover(let service)), .graph(.forgetSeed(_, let service)):
             Needs(service: service)
+        case .attend, .vouch(_, .own): Needs(version: StateVersion.endingWaits)
+        case .register(_, let registration) where registration.isByNode: Needs(version: StateVersion.endingWaits)
         case .dataset(let command): Needs(version: command.stateVersion)
         case .register, .report, .deleteUser, .graph(.block), .graph(.remove), .graph(.adopt), .skipEvents, .inboxes,
             .outboxesDelivered, .discovery, .vouch, .deleteAccount, .adoptDeletion, .configure, .digest, .jobStep,
@@ -161,7 +166,7 @@ extension Command {
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
             .addKnown, .mark, .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse,
             .release, .keepSources, .revert, .undoRevert, .graph, .dataset, .reportedJob, .deleteAccount,
-            .adoptDeletion, .vouch, .skipEvents, .inboxes, .outboxesDelivered, .discovery:
+            .adoptDeletion, .vouch, .skipEvents, .inboxes, .outboxesDelivered, .discovery, .attend:
             nil
         }
     }
@@ -206,7 +211,7 @@ private struct CommandField: Numbered {
         case grant = 46, fence = 47, cancel = 48, report = 49, renew = 50, giveBack = 51, lapse = 52, release = 53
         case graph = 60, addKnown = 70, revert = 80, undoRevert = 81, dataset = 90, reportedJob = 100
         case deleteAccount = 110, adoptDeletion = 111, vouch = 120, skipEvents = 121
-        case inboxes = 122, outboxesDelivered = 123, discovery = 124
+        case inboxes = 122, outboxesDelivered = 123, discovery = 124, attend = 125
     }
 
     func write(to writer: inout ByteWriter) {
@@ -250,6 +255,7 @@ private struct CommandField: Numbered {
         case .quarantine(let client, let reason): writer.message(Tag.quarantine, client, reason)
         case .reinstate(let client): writer.message(Tag.reinstate, client)
         case .vouch(let client, let vouching): writer.message(Tag.vouch, client, vouching)
+        case .attend(let volunteer): writer.value(Tag.attend, volunteer)
         case .keepSources(let records): writer.value(Tag.keepSources, records)
         case .addUsers(let users, let marking, let replacing):
             writer.message(Tag.addUsers, users.encodedRows(), marking, replacing)
@@ -316,6 +322,7 @@ private struct CommandField: Numbered {
         case .quarantine: command = try .quarantine(payload.field(1), reason: payload.field(2))
         case .reinstate: command = try .reinstate(payload.field(1))
         case .vouch: command = try .vouch(payload.field(1), payload.field(2))
+        case .attend: command = try .attend(payload.value())
         case .keepSources: command = try .keepSources(payload.value())
         case .addUsers:
             command = try .addUsers(payload.rows(1), mark: payload.field(2), replacingAccounts: payload.field(3))

@@ -43,6 +43,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
         case trustChanged = 71, revert = 80, datasetDropped = 90, account = 110, measured = 120, rootChanged = 121
         case review = 122, datasetChanged = 130, contactsFiled = 131, recovery = 132, flawlessTrust = 133
+        case rootWithRole = 134
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -64,7 +65,9 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .trustChanged(let client, let status):
             writer.put(status.isFlawless ? Tag.flawlessTrust : Tag.trustChanged, client, status)
         case .measured(let client, let evidence): writer.put(Tag.measured, client, evidence)
-        case .rootChanged(let client, let status): writer.put(Tag.rootChanged, client, status)
+        case .rootChanged(let client, let status):
+            guard let role = status.storedRole else { return writer.put(Tag.rootChanged, client, status) }
+            writer.put(Tag.rootWithRole, client, status, role)
         case .faults(let client, let fault, let count, let lease, let at):
             writer.put(Tag.faults, client, fault, count, lease, at)
         }
@@ -101,6 +104,11 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
             self = .trustChanged(client: client, status)
         case .measured: self = try .measured(client: reader.take(), reader.take())
         case .rootChanged: self = try .rootChanged(client: reader.take(), reader.take())
+        case .rootWithRole:
+            let client: ClientID = try reader.take()
+            var status: RootStatus = try reader.take()
+            status.role = try reader.take(Counted<ClientRole>.self).value
+            self = .rootChanged(client: client, status)
         case .faults:
             self = try .faults(
                 client: reader.take(), fault: reader.take(), count: reader.take(), lease: reader.take(),

@@ -16,6 +16,8 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
         static let cannotWrite: Int = 0x2_0000
         /// From state version 16 on.
         static let leftUnconfirmed: Int = 0x4_0000
+        /// From state version 17 on.
+        static let disputed: Int = 0x8_0000
 
         /// The bit for a platform. The first platform is stored as no bit.
         static func of(_ platform: Platform) -> Int {
@@ -73,6 +75,8 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     package var needsSecondClient: Bool { proxy & Bit.undecided != 0 }
     /// Whether a question has failed with a result that vouching could still make count.
     package var isLeftUnconfirmed: Bool { proxy & Bit.leftUnconfirmed != 0 }
+    /// Whether a question waits, or has failed, with results that differ.
+    package var isDisputed: Bool { proxy & Bit.disputed != 0 }
     package var isOtherAccount: Bool { proxy & Bit.otherAccount != 0 }
 
     /// Notes a question that has failed.
@@ -83,6 +87,8 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     }
 
     package mutating func noteLeftUnconfirmed() { proxy |= Bit.leftUnconfirmed }
+
+    package mutating func noteDispute() { proxy |= Bit.disputed }
 
     package mutating func noteWait(for question: Question, isUndecided: Bool) {
         proxy |= Bit.waits(for: question) | (isUndecided ? Bit.undecided : 0)

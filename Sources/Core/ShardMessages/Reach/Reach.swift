@@ -54,6 +54,8 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
     package var groups: [Int] = []
     /// The ticks and marks in any dataset's rows of the same user, until they have an id and go to the catalog.
     package var waiting: Contact?
+    /// Whether the verdict is conditional, and an operator's own client has found it.
+    package var isOwnCheck: Bool = false
 
     package init() {}
 
@@ -68,6 +70,7 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
         facts.eventsOfTies = try coder.rows(7, \.eventsOfTies)
         facts.groups = try coder.rows(8, \.groups)
         facts.waiting = try coder.field(9, \.waiting)
+        facts.isOwnCheck = try coder.field(10, \.isOwnCheck)
         return facts
     }
 }

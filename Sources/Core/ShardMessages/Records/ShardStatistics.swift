@@ -81,6 +81,7 @@ package struct ShardStatistics: Hashable, Sendable, PackedRecord {
     package var restrictions: [Restriction] = []
     /// The largest come first.
     package var unconfirmed: [UnconfirmedShare] = []
+    package var confirmations: ConfirmationFigures = ConfirmationFigures()
 
     /// The counts of one service.
     package struct ServiceCounts: Hashable, Sendable, PackedRecord {
@@ -125,12 +126,17 @@ package struct ShardStatistics: Hashable, Sendable, PackedRecord {
             try coder.trailing { $0.history.isEmpty && !$0.encodesTrust ? nil : $0.history } ?? ResultHistory()
         totals.trust = try coder.trailing { $0.encodesTrust ? $0.trust : nil } ?? TrustTotals()
         totals.restrictions = try coder.trailing { $0.encodesRestrictions ? $0.restrictions : nil } ?? []
-        totals.unconfirmed = try coder.trailing { $0.unconfirmed.isEmpty ? nil : $0.unconfirmed } ?? []
+        totals.unconfirmed = try coder.trailing { $0.encodesUnconfirmed ? $0.unconfirmed : nil } ?? []
+        totals.confirmations =
+            try coder.trailing { $0.encodesConfirmations ? Counted($0.confirmations) : nil }?.value
+            ?? ConfirmationFigures()
         return totals
     }
 
     private var encodesTrust: Bool { trust != TrustTotals() || encodesRestrictions }
-    private var encodesRestrictions: Bool { !restrictions.isEmpty || !unconfirmed.isEmpty }
+    private var encodesRestrictions: Bool { !restrictions.isEmpty || encodesUnconfirmed }
+    private var encodesUnconfirmed: Bool { !unconfirmed.isEmpty || encodesConfirmations }
+    private var encodesConfirmations: Bool { confirmations != ConfirmationFigures() }
 }
 
 /// The unfinished work that a new leader resumes.

@@ -8,6 +8,28 @@ package enum Vouching: UInt8, Hashable, Sendable, CodedByProxy {
     /// By an invite. It does not overrule an operator who has withdrawn it.
     case invited = 2
     case withdrawn = 3
+    /// Like `given`, for a client that the operator runs herself. From state version 17 on.
+    case own = 4
+}
+
+/// Whose a client is, if it is no stranger's. From state version 17 on.
+package struct ClientRole: Hashable, Sendable, NumberedRecord {
+    /// Whether an operator runs it. Its conditional results then hold for her.
+    package var isOperatorsOwn: Bool = false
+    /// The node in whose process it runs.
+    package var node: NodeVolunteer.Host?
+    /// The services in which the others wait for that node, even before it has asked for work.
+    package var services: [ServiceName] = []
+
+    package init() {}
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var role = Self()
+        role.isOperatorsOwn = try coder.field(1, \.isOperatorsOwn)
+        role.node = try coder.field(2, \.node)
+        role.services = try coder.repeated(3, \.services)
+        return role
+    }
 }
 
 /// How a client stands to the *roots* of trust, which are the vouched clients and the known answers, and to the crew.
@@ -41,12 +63,19 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
     package var hasAskedForWork: Bool = false
     /// A client that the roots back is never contested.
     package var camp: Camp = .none
+    /// The records that contain a status store this themselves, because other fields follow the status.
+    package var role: ClientRole = ClientRole()
 
     package init() {}
 
-    /// Whether it is vouched for, and has lately asked for work of the service.
+    /// The role for a trailing field; `nil` if there is none.
+    package var storedRole: Counted<ClientRole>? { role == ClientRole() ? nil : Counted(role) }
+
+    /// Whether it is vouched for, and has lately asked for work of the service. A node says where it is present.
     package func isPresent(in service: ServiceName, at now: Timestamp) -> Bool {
-        vouchedAt != nil && !hasLeft
+        guard vouchedAt != nil else { return false }
+        guard role.node == nil else { return role.services.contains(service) }
+        return !hasLeft
             && visits.contains { $0.service == service && $0.at.adding(seconds: Limits.presenceSeconds) > now }
     }
 

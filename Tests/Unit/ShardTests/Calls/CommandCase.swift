@@ -6,7 +6,7 @@ enum CommandCase: CallCase {
     case configure, digest, jobStep, purge, inbox, outboxDelivered, inboxes, outboxesDelivered
     case register, reserve, ask, granted, exhausted, fault, touch, beginUnregister, slotCancelled, finishUnregister
     case revert, undoRevert
-    case quarantine, reinstate, vouch, keepSources
+    case quarantine, reinstate, vouch, attend, keepSources
     case graph, dataset, reportedJob, deleteAccount, adoptDeletion
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
     case addKnown, skipEvents, discovery
@@ -48,6 +48,7 @@ enum CommandCase: CallCase {
         case .undoRevert: self = .undoRevert
         case .reinstate: self = .reinstate
         case .vouch: self = .vouch
+        case .attend: self = .attend
         case .keepSources: self = .keepSources
         case .addUsers: self = .addUsers
         case .addKnown: self = .addKnown
@@ -107,7 +108,8 @@ enum CommandCase: CallCase {
         case .revert: RevertSample.works.map { .revert($0) }
         case .undoRevert: [.undoRevert(RevertSample.id)]
         case .reinstate: [.reinstate(client)]
-        case .vouch: [.vouch(client, .given), .vouch(client, .withdrawn)]
+        case .vouch: [.vouch(client, .given), .vouch(client, .withdrawn), .vouch(client, .own)]
+        case .attend: [.attend(Sample.nodeVolunteer)]
         case .keepSources: [.keepSources([]), .keepSources(Sample.sources)]
         case .addUsers: [.addUsers(Sample.users, mark: marking), .addUsers([], mark: nil, replacingAccounts: true)]
         case .addKnown: [.addKnown(Sample.users.map { KnownAnswer(user: $0, verdict: .protected) }, .dmcheck)]
@@ -211,7 +213,7 @@ enum EventCase: CallCase {
         return switch self {
         case .compared: [.compared(client: Sample.client, Sample.evidence)]
         case .measured: [.measured(client: Sample.client, Sample.evidence)]
-        case .rootChanged: [.rootChanged(client: Sample.client, RootStatus())]
+        case .rootChanged: [RootStatus(), Sample.statusOfNode].map { .rootChanged(client: Sample.client, $0) }
         case .trustChanged:
             [TrustStatus(isQuarantined: true, trustedFor: [.dmcheck]), Sample.flawless].map {
                 .trustChanged(client: Sample.client, $0)

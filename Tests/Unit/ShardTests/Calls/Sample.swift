@@ -111,6 +111,14 @@ enum Sample {
         }
     }
 
+    static let nodeVolunteer = NodeVolunteer(client: client, node: .init(id: "1f", name: "n1"), services: [.dmcheck])
+
+    static var statusOfNode: RootStatus {
+        var status = RootStatus()
+        (status.role.node, status.role.services, status.role.isOperatorsOwn) = (nodeVolunteer.node, [.dmcheck], true)
+        return status
+    }
+
     static var flawless: TrustStatus {
         var status = TrustStatus(isQuarantined: false, trustedFor: [.dmcheck])
         status.isFlawless = true

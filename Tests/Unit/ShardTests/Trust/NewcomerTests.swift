@@ -171,7 +171,7 @@ struct NewcomerTests {
         #expect(lookUps(of: campaign) == 500)
     }
 
-    @Test("a vouched client gets the confirmations that it has given back")
+    @Test("a vouched client gets the confirmations that it has given back, if nobody else takes them")
     func confirmationsGivenBack() throws {
         let campaign = try Campaign(shards: 1)
         let crew = try campaign.volunteers(1...2)
@@ -181,6 +181,7 @@ struct NewcomerTests {
         let lease = try #require(try campaign.lease(crew[0], onlyConfirms: true))
         try campaign.shards.apply(.giveBack(lease.id, crew[0].id, crew[0].secret), to: lease.id.shard)
         try campaign.settle()
+        campaign.shards.advance(seconds: Limits.returnedSeconds)
         try campaign.work(crew[0], onlyConfirms: true)
         #expect(try campaign.isAllTrue())
     }

@@ -181,7 +181,10 @@ struct LeaseExchange: Operation {
         }
         // A refusal for a full usage window is committed so that it is counted, if the malfunction rules are on.
         let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
-        guard isCounted || thenReserves && answer.users > 0 else { return concludeEmpty(in: &node) }
+        // Only the home shard could tell that the budget does not apply.
+        let isExempt: Bool = answer.isOfNode && budget.isExhausted
+        if isExempt { budget.beginAttempt() }
+        guard isCounted || (thenReserves || isExempt) && answer.users > 0 else { return concludeEmpty(in: &node) }
         node.leasing.noteAdmitted(reservation, at: home)
         if isCounted { reserve(in: &node) } else { preview(wanting: answer.users, knowsClient: true, in: &node) }
     }
@@ -190,7 +193,7 @@ struct LeaseExchange: Operation {
     private mutating func preview(wanting users: Int, knowsClient: Bool, in node: inout NodeContext) {
         search.fallBackIfEmpty()
         if search.isEmpty { return concludeEmpty(in: &node) }
-        if search.isPreviewed { return budget.room > 0 ? reserve(in: &node) : count(users, in: &node) }
+        if search.isPreviewed { return budget.room > 0 || isOfNode ? reserve(in: &node) : count(users, in: &node) }
         let places: [ShardLane] = search.takeNextPreviews()
         phase = .previewing(pending: places.count, users: users, knowsClient: knowsClient)
         for place in places { preview(place, then(.previewed(place)), in: &node) }
@@ -253,7 +256,7 @@ struct LeaseExchange: Operation {
             count: min(order.count, Limits.leasesPerRequest) - taken.count, key: order.key, urgentShards: search.urgent,
             normalShards: search.normal, slotsConfirmed: hasAwaitedEvents || !taken.isEmpty)
         reservation.continues = !taken.isEmpty
-        reservation.room = budget.room
+        reservation.room = isOfNode ? nil : budget.room
         return reservation
     }
 
@@ -270,7 +273,7 @@ struct LeaseExchange: Operation {
         if outstanding == nil { outstanding = answer.outstanding }
         if let replay = answer.replay { return fill(replay.map(SlotFilling.init(replaying:)), in: &node) }
         guard !answer.slots.isEmpty else { return concludeEmpty(in: &node) }
-        releaseRoom(keeping: answer.slots.reduce(0) { $0 + $1.allowance }, in: &node)
+        releaseRoom(keeping: isOfNode ? 0 : answer.slots.reduce(0) { $0 + $1.allowance }, in: &node)
         fill(answer.slots.map { SlotFilling($0) }, in: &node)
     }
 
@@ -434,6 +437,7 @@ struct LeaseExchange: Operation {
     }
 
     private var isVouched: Bool { homeAnswer?.isVouched ?? false }
+    private var isOfNode: Bool { homeAnswer?.isOfNode ?? false }
     private var isProven: Bool { homeAnswer?.isProven ?? false }
 
     private mutating func becameDue(in node: inout NodeContext) {
