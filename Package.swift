@@ -98,8 +98,8 @@ let client: [Target] = layer("Client", [
     module("LocalCluster", imports: ["Files"]).neverOptimised(),
     // It parses options and prints. Work for each row or byte belongs in the modules before it.
     program("dmcheck", imports: ["AnswerRules", "CheckClient", "CommandIO", "Cryptography", "Datasets", "Files",
-        "HTTPServer", "LocalCheck", "LocalCluster", "Node", "Pages", "Routes", "ShardMessages", "Tables", "Values",
-        "ArgumentParser", "Configuration", "Logging", "Subprocess"]).neverOptimised(),
+        "HTTPServer", "LocalCheck", "LocalCluster", "Node", "Pages", "Routes", "ShardMessages", "Tables",
+        "TrustRules", "Values", "ArgumentParser", "Configuration", "Logging", "Subprocess"]).neverOptimised(),
 ])
 
 let product: [Target] = Array([support, protocols, model, core, server, client].joined())

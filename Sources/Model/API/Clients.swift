@@ -71,6 +71,8 @@ package struct VouchForClient: APIOperation {
         Self(), .POST, "/v1/clients/{id}/vouch", "Let a client's results decide, and measure other clients",
         access: .operator, answers: .json(200, "The client"), problems: [.notFound, .conflict])
     @Path package var id: ClientID = .blank
+    @QueryItem(note: "you run it yourself, so its conditional results are on your work lists") package var own: Bool =
+        false
 }
 
 package struct UnvouchClient: APIOperation {
@@ -138,6 +140,11 @@ extension Call {
 
     /// Vouches for a client: its results decide, settle disputes and measure other clients.
     public static func vouch(_ id: String) -> Self where Answer == Client { Self(VouchForClient()) { $0.$id = id } }
+
+    /// The same for a client that the operator runs herself.
+    package static func vouchAsOwn(_ id: String) -> Self where Answer == Client {
+        Self(VouchForClient(own: true)) { $0.$id = id }
+    }
 
     /// Ends that. The verdicts that it has made stay.
     public static func unvouch(_ id: String) -> Self where Answer == Client { Self(UnvouchClient()) { $0.$id = id } }
@@ -235,11 +242,13 @@ public struct Client: Model {
     public var reliability: Reliability?
     /// Whether an operator has vouched for it; shown to operators.
     public var vouched: Bool?
+    /// The node in whose process it runs; shown to operators.
+    public var node: String?
     /// Whether some of its results are left waiting for a confirmation; only if that was asked for.
     public var awaitsConfirmation: Bool?
 
     package static let schemaNote =
-        "reason: why it is throttled or quarantined; invite, reliability, vouched: for operators; "
+        "reason: why it is throttled or quarantined; invite, reliability, vouched, node: for operators; "
         + "statistics.agreementRate: 1 before any comparison, and hidden from the client once sampling or known answers are in use"
     package init() {}
 }

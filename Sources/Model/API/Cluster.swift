@@ -147,8 +147,10 @@ public struct Cluster: Model {
         public var certificateExpired: Bool?
         /// The address of a trusted proxy that passes volunteers on to it without their addresses.
         public var proxyWithoutClients: String?
-        /// Why it cannot reach Bluesky, where it would confirm results. Other volunteers do not wait for it meanwhile.
+        /// Why it cannot reach Bluesky, where it would confirm results. Other volunteers wait for it for two minutes.
         public var blueskyUnreachable: String?
+        /// The id of its own volunteer, if most of the others disagree with that.
+        public var outvotedClient: String?
         /// `true` if the state version cannot rise until it is upgraded or removed.
         public var holdsVersionBack: Bool?
 

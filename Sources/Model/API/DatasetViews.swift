@@ -235,7 +235,7 @@ package struct DatasetCurve: Model {
 package struct DatasetWaits: Model {
     package enum Reason: String, Sendable {
         case noVolunteer, paused, noService, unconfirmed, behind, noVouchedVolunteer, sender, source, coolDown,
-            throttled, network
+            throttled, network, disputed, quarantined
     }
 
     package struct Wait: Model {
@@ -246,13 +246,15 @@ package struct DatasetWaits: Model {
         package var text: String?
         package var client: String?
         package var until: Date?
+        package var needsOperator: Bool?
 
         package static let schemaName: String = "DatasetWait"
         package static let schemaNote: String =
-            "reason: noVolunteer, paused, noService, unconfirmed or behind; or, with a sentence in text, noVouchedVolunteer, "
-            + "network (its budget is used up), "
+            "reason: noVolunteer, paused, noService, unconfirmed, disputed or behind; or, with a sentence in text, noVouchedVolunteer, "
+            + "network (its budget is used up), quarantined (some volunteers are), "
             + "sender (one cannot be used) or source (a group was not read whole); or, with client and until, coolDown or throttled; "
-            + "with unconfirmed, client is the one with the most results that are left waiting"
+            + "with unconfirmed, client is the one with the most results that are left waiting; "
+            + "needsOperator: no vouched client is about to confirm them"
         package init() {}
     }
 

@@ -347,6 +347,8 @@ public struct Dataset: Model {
     public var waitingFor: [String] = []
     /// The failed accounts that have a result which nobody has confirmed; `nil` if there are none.
     public var leftUnconfirmed: Int?
+    /// The waiting and failed accounts about which volunteers disagree; `nil` if there are none.
+    public var disputed: Int?
     /// Longer lists are skipped.
     public var maxConnections: Int?
     /// Answers that were older when their question was asked are asked again; `nil` if none is too old.

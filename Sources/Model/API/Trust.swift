@@ -106,6 +106,9 @@ public struct Reliability: Model {
 
     package static let schemaNote = "score: agreed / compared; disputed: results that wait for a third client"
     package init() {}
+
+    /// What a share for people is taken of. Without the open disputes, two clients that disagree would both look perfect.
+    package var comparedOrDisputed: Int { compared + disputed }
 }
 
 extension TrustTotals: Shaped {

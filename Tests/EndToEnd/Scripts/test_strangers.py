@@ -106,11 +106,14 @@ class NodeConfirms(Campaign):
     def test_it_holds_nobody_up_while_it_cannot_reach_bluesky(self):
         self.bluesky.is_down = True
         self.start()
+        # The others wait for the node for half of this time, if that is less than two minutes.
+        self.node.call("PUT", f"/v1/services/{BLUESKY}", {"maxWaitSeconds": 40})
         self.add("first", 60)
         self.finish("first", [self.volunteer(1), self.volunteer(2)])
         wait_until(lambda: "node cannot reach Bluesky" in self.said("node", "list"), "the status names the outage")
 
         self.bluesky.is_down = False
+        self.node.call("PUT", f"/v1/services/{BLUESKY}", {"maxWaitSeconds": 600})
         self.add("second", 10)
         self.finish("second", [self.volunteer(3)])
         # A node passes its warnings on once a second.

@@ -433,6 +433,8 @@ class Handler(BaseHTTPRequestHandler):
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(data)))
         self.send_header("Access-Control-Allow-Origin", "*")
+        for name, value in answer[2:]:
+            self.send_header(name, value)
         self.end_headers()
         self.wfile.write(data)
 

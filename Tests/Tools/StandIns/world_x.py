@@ -14,6 +14,9 @@ NOT_FOUND = {"title": "Not Found Error", "type": "https://api.twitter.com/2/prob
 
 
 class World(world.World):
+    # Whether the owner of the token has Premium.
+    is_verified = False
+
     def add(self, name, setting):
         account = world.Account(str(self.random.randrange(11 * 10**17, 19 * 10**17) | 1), name, setting)
         self.accounts.append(account)
@@ -51,7 +54,7 @@ class World(world.World):
 
     def answer_as_x(self, path, query):
         if path == "users/me":
-            return {"data": {"id": self.me.did, "username": self.me.handle, "verified": False}}
+            return {"data": {"id": self.me.did, "username": self.me.handle, "verified": self.is_verified}}
         if path.endswith("/followers"):
             owner = self.by_actor[path.split("/")[1]]
             followers = self.shown(self.followers(owner), owner)

@@ -17,12 +17,13 @@ struct ClientCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "show", abstract: "Show a client's statistics, reliability and leases.")
 
-        @Argument(help: "The client's id.")
-        var id: String
+        @Argument(help: ClientArgument.help)
+        var client: ClientArgument
 
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
+            let id: String = try await client.id(in: cluster)
             guard !cluster.json else { return try await cluster.show(.client(id)) { _ in "" } }
             try await cluster.connected { connection in
                 let client: Client = try await connection.send(.client(id))
@@ -37,13 +38,14 @@ struct ClientCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "activity", abstract: "Show a client's activity log.")
 
-        @Argument(help: "The client's id.")
-        var id: String
+        @Argument(help: ClientArgument.help)
+        var client: ClientArgument
 
         @OptionGroup var period: PeriodOptions
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
+            let id: String = try await client.id(in: cluster)
             let call = Call<Page<Event>>.clientActivity(id, from: period.from?.text, to: period.to?.text)
             try await cluster.list(call, TextTable("TIME", "EVENT", "DETAILS"), Event.cells)
         }
@@ -79,12 +81,15 @@ struct ClientCommand: AsyncParsableCommand {
             commandName: "vouch",
             abstract: "Vouch for a client: its results count as correct, and other clients are compared with them.")
 
-        @Argument(help: "The client's id.")
-        var id: String
+        @Argument(help: ClientArgument.help)
+        var client: ClientArgument
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.perform(.vouch(id), "\(id) is vouched for") }
+        func run() async throws {
+            let id: String = try await client.id(in: cluster)
+            try await cluster.perform(.vouch(id), "\(id) is vouched for")
+        }
     }
 
     struct Unvouch: AsyncParsableCommand {
@@ -92,20 +97,23 @@ struct ClientCommand: AsyncParsableCommand {
             commandName: "unvouch",
             abstract: "Stop vouching for a client. Its verdicts stay until you revert them.")
 
-        @Argument(help: "The client's id.")
-        var id: String
+        @Argument(help: ClientArgument.help)
+        var client: ClientArgument
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.perform(.unvouch(id), "\(id) is no longer vouched for") }
+        func run() async throws {
+            let id: String = try await client.id(in: cluster)
+            try await cluster.perform(.unvouch(id), "\(id) is no longer vouched for")
+        }
     }
 
     struct Quarantine: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "quarantine", abstract: "Stop granting leases to a client.")
 
-        @Argument(help: "The client's id.")
-        var id: String
+        @Argument(help: ClientArgument.help)
+        var client: ClientArgument
 
         @Option(help: "The reason. It is shown to the client.")
         var reason: String
@@ -113,6 +121,7 @@ struct ClientCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
+            let id: String = try await client.id(in: cluster)
             try await cluster.perform(.quarantine(id, reason: reason), "\(id) is quarantined")
         }
     }
@@ -121,12 +130,15 @@ struct ClientCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "reinstate", abstract: "Let a client take leases again.")
 
-        @Argument(help: "The client's id.")
-        var id: String
+        @Argument(help: ClientArgument.help)
+        var client: ClientArgument
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.perform(.reinstate(id), "\(id) may take leases again") }
+        func run() async throws {
+            let id: String = try await client.id(in: cluster)
+            try await cluster.perform(.reinstate(id), "\(id) may take leases again")
+        }
     }
 
     struct Reset: AsyncParsableCommand {
@@ -136,12 +148,15 @@ struct ClientCommand: AsyncParsableCommand {
                 "End a client's leases, take its name off the public page, and let its id register with a new secret and screen name."
         )
 
-        @Argument(help: "The client's id.")
-        var id: String
+        @Argument(help: ClientArgument.help)
+        var client: ClientArgument
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.perform(.reset(id), "\(id) may register again") }
+        func run() async throws {
+            let id: String = try await client.id(in: cluster)
+            try await cluster.perform(.reset(id), "\(id) may register again")
+        }
     }
 }
 
@@ -166,10 +181,13 @@ extension Client {
             ),
             (name: "faults", value: statistics.faults.isEmpty ? "-" : Wording.tally(statistics.faults)),
         ]
+        if let node { facts.append(("node", node)) }
         if vouched == true { facts.append(("vouched for", "yes")) }
         if let invite { facts.append(("invite", invite)) }
         // The rate starts at 1, and a result that decides alone agrees with itself. So 1 proves no comparison.
-        if let rate = statistics.agreementRate, rate < 1 || (reliability?.compared ?? 0) > 0 {
+        if let rate = statistics.agreementRate,
+            rate < 1 || (reliability?.compared ?? 0) > 0 && reliability?.disputed == 0
+        {
             facts.append(("agreement", Wording.number(rate * 100) + " %"))
         }
         return TextTable.facts(facts + (reliability?.facts ?? [("reliability", "not compared yet")]))
@@ -178,7 +196,11 @@ extension Client {
 
 extension Reliability {
     var summary: String {
-        compared == 0 ? "not compared yet" : "\(Wording.number(score * 100)) % (\(agreed) of \(compared) agreed)"
+        guard comparedOrDisputed > 0 else { return "not compared yet" }
+        // Rounded down, so that only a flawless client has 100 %.
+        let percent: String = Wording.number(Double(agreed * 10_000 / comparedOrDisputed) / 100)
+        return
+            "\(percent) % (\(agreed) of \(comparedOrDisputed) agreed\(disputed > 0 ? ", \(disputed) in dispute" : ""))"
     }
 
     fileprivate var facts: [(name: String, value: String)] {
@@ -232,8 +254,8 @@ struct ClientUnregisterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "unregister", abstract: "Unregister a client and release its leases.")
 
-    @Argument(help: "The client's id. Needs an operator's token.")
-    var id: String?
+    @Argument(help: ArgumentHelp("\(ClientArgument.help.abstract) Needs an operator's token.", valueName: "id"))
+    var client: ClientArgument?
 
     @Option(help: ArgumentHelp("The client's own profile.", valueName: "file"), completion: .file())
     var profile: String?
@@ -241,13 +263,13 @@ struct ClientUnregisterCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        guard (id == nil) != (profile == nil) else {
+        guard (client == nil) != (profile == nil) else {
             throw ValidationError("Give either a client's ID or --profile FILE.")
         }
     }
 
     func run() async throws {
-        if let id {
+        if let id = try await client?.id(in: cluster) {
             try await cluster.perform(.unregister(id), "\(id) is unregistered")
         } else if let profile {
             guard FileManager.default.fileExists(atPath: profile) else {

@@ -83,7 +83,8 @@ extension Client {
 
     fileprivate var cells: [String] {
         [
-            id, displayName ?? screenName, shownState, Wording.time(lastAccessAt), "\(statistics.bucketsAssigned)",
+            id, (displayName ?? screenName) + (node.map { " (\($0))" } ?? ""), shownState, Wording.time(lastAccessAt),
+            "\(statistics.bucketsAssigned)",
             "\(statistics.bucketsDone)", "\(statistics.bucketsDead)", "\(statistics.bucketsReleased)",
             "\(statistics.bucketsHeld)", vouched == true ? "vouched for" : reliability?.summary ?? "-", "\(faultCount)",
         ]

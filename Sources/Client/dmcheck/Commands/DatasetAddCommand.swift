@@ -119,7 +119,7 @@ extension DatasetCommand {
             var dataset: Dataset = answer.value
             if file.group != nil { dataset.reading = nil }
             if let group = file.group { Terminal.printError(TextTable.facts(group.facts)) }
-            Terminal.output(cluster.json ? try answer.json.line : dataset.text)
+            Terminal.output(cluster.json ? try answer.json.line : dataset.text(for: cluster))
             if let link = (old?.sources ?? old?.source.map { [$0] })?.joined(separator: " "), dataset.source == nil {
                 Terminal.printError(
                     "dmcheck: --replace has removed the dataset's group, so rechecks no longer read it (--keep-source keeps "

@@ -82,7 +82,7 @@ struct DatasetCommand: AsyncParsableCommand {
             change.from = from
             change.source = source
             let answer: Verbatim<Dataset> = try await cluster.answer(to: .changeDataset(name, change))
-            Terminal.output(cluster.json ? try answer.json.line : answer.value.text)
+            Terminal.output(cluster.json ? try answer.json.line : answer.value.text(for: cluster))
             guard source != nil, answer.value.sources?.count ?? 0 > 1, answer.value.columns.contains("groups") else {
                 return
             }
@@ -120,7 +120,7 @@ struct DatasetCommand: AsyncParsableCommand {
         func run() async throws {
             let answer: Verbatim<Dataset> = try await cluster.answer(to: .dataset(name))
             guard !cluster.json else { return Terminal.output(try answer.json.line) }
-            Terminal.output(answer.value.text)
+            Terminal.output(answer.value.text(for: cluster))
             if let notice = await MadeUpRows(cluster: cluster, dataset: answer.value).noticeUnlessAtCapacity() {
                 Terminal.output(notice)
             }

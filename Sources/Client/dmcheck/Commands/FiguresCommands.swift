@@ -40,7 +40,7 @@ struct CountsCommand: AsyncParsableCommand {
             if let oldest = counts.oldestWaitingSeconds {
                 facts.append(("longest wait", Wording.duration(seconds: oldest)))
             }
-            return ([TextTable.facts(facts)] + (counts.waitingFor ?? []).map { $0.shown() }).joined(separator: "\n")
+            return ([TextTable.facts(facts)] + (counts.waitingFor ?? []).map(cluster.advising)).joined(separator: "\n")
         }
     }
 }

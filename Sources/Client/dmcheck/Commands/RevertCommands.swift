@@ -12,8 +12,8 @@ struct RevertCommand: AsyncParsableCommand {
             undoes it.
             """.withUnbrokenCommands)
 
-    @Argument(help: "The client's id.")
-    var id: String
+    @Argument(help: ClientArgument.help)
+    var client: ClientArgument
 
     @OptionGroup var period: PeriodOptions
 
@@ -24,6 +24,7 @@ struct RevertCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
+        let id: String = try await client.id(in: cluster)
         let from = period.from?.text
         let to = period.to?.text
         guard dryRun else { return try await progress.follow(.revert(client: id, from: from, to: to), cluster) }
@@ -40,7 +41,7 @@ struct UnrevertCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "unrevert", abstract: "Undo a revert, so that the client's observations count again.")
 
-    @Argument(help: "A revert's id. A client's id selects that client's latest revert that is still in effect.")
+    @Argument(help: "A revert's id. A client's id or name selects that client's latest revert that is still in effect.")
     var id: String
 
     @OptionGroup var progress: RevertProgress
@@ -56,6 +57,7 @@ struct UnrevertCommand: AsyncParsableCommand {
     }
 
     private func findRevert(with client: ClusterClient) async throws -> String {
+        let id: String = try await ClientArgument(text: id).findID(at: client) ?? id
         var reverts: [Revert] = []
         do {
             for try await revert in client.items(of: .reverts(of: id)) { reverts.append(revert) }
@@ -73,12 +75,13 @@ struct UnrevertCommand: AsyncParsableCommand {
 struct RevertsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(commandName: "reverts", abstract: "List the reverts of a client.")
 
-    @Argument(help: "The client's id.")
-    var id: String
+    @Argument(help: ClientArgument.help)
+    var client: ClientArgument
 
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
+        let id: String = try await client.id(in: cluster)
         let table = TextTable("REVERT", "STARTED", "STATE", "OBSERVATIONS", "USERS", "PERIOD")
         try await cluster.list(.reverts(of: id), table) {
             [$0.id, Wording.time($0.startedAt), $0.status, "\($0.observations)", "\($0.users)", $0.period]
@@ -177,8 +180,8 @@ struct ObservationsCommand: AsyncParsableCommand {
         commandName: "observations", abstract: "List what a client reported.",
         discussion: "STATUS is current if the user's current verdict rests on the row; otherwise unused or reverted.")
 
-    @Argument(help: "The client's id.")
-    var id: String
+    @Argument(help: ClientArgument.help)
+    var client: ClientArgument
 
     @OptionGroup var period: PeriodOptions
 
@@ -189,6 +192,7 @@ struct ObservationsCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
+        let id: String = try await client.id(in: cluster)
         let call = Call.observations(of: id, from: period.from?.text, to: period.to?.text, lease: lease)
         let table = TextTable("TIME", "NAME", "SERVICE", "VERDICT", "STATUS", "LEASE")
         try await cluster.list(call, limit: rows.limit, table) {

@@ -306,7 +306,7 @@ struct UsersShowCommand: AsyncParsableCommand {
     private func explainWaiting(of user: UserRecord) async {
         for task in user.tasks where ["pending", "bucketed"].contains(task.state) {
             let counts: Verbatim<Counts>? = try? await cluster.answer(to: .counts(service: task.service))
-            for sentence in counts?.value.waitingFor ?? [] { Terminal.output(sentence) }
+            for sentence in counts?.value.waitingFor ?? [] { Terminal.output(cluster.advising(sentence)) }
         }
     }
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 import Foundation
+import Values
 
 /// The options of every command that talks to a cluster as its operator.
 struct ClusterOptions: ParsableArguments {
@@ -27,6 +28,11 @@ struct ClusterOptions: ParsableArguments {
             node.url.map { ("--url", $0) } + [("--ca", node.ca), ("--token-file", tokenFile), ("--data", data)]
         return (["dmcheck", command] + options.compactMap { name, value in value.map { "\(name) \($0.shellWord)" } })
             .joined(separator: " ")
+    }
+
+    /// A node's sentence for the terminal. The commands in it get the options that reach this cluster, so they work as printed.
+    func advising(_ sentence: String) -> String {
+        sentence.shown().replacing(/"dmcheck ((?!login|check)[^"]+)"/) { "\"\(advice(String($0.1)))\"" }
     }
 
     /// Runs `body` with an operator's client. With `socket`, connects as the owner of that data folder instead.

@@ -32,7 +32,14 @@ package struct OwnCluster: Hashable, Sendable {
     /// Vouches for the client. Nothing happens if it works for another cluster.
     func vouch(for id: String) async throws {
         do {
-            _ = try await ClusterClient.with(operatorsClient()) { try await $0.send(.vouch(id)) }
+            _ = try await ClusterClient.with(operatorsClient()) { connection in
+                do {
+                    return try await connection.send(.vouchAsOwn(id))
+                } catch ClientError.refused {
+                    // A cluster of the previous release does not know whose a client is.
+                    return try await connection.send(.vouch(id))
+                }
+            }
         } catch {
             // The client is not registered here.
             guard case ClientError.refused(let problem) = error, problem.status == 404 else { throw error }

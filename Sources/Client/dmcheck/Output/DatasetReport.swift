@@ -6,7 +6,7 @@ import Values
 
 extension Dataset {
     /// The text of `dataset show`, which ends with what to do next.
-    var text: String {
+    func text(for cluster: ClusterOptions) -> String {
         var facts: [(name: String, value: String)] = [("dataset", name)]
         if title != name { facts.append(("title", title)) }
         if !about.isEmpty { facts.append(("about", about)) }
@@ -36,12 +36,18 @@ extension Dataset {
         facts += [
             ("accounts", "\(accounts)"), ("  waiting", "\(waiting)"), ("  failed", "\(failed)"), ("  done", "\(done)"),
         ]
+        if let disputed { facts.append(("disputed", "\(disputed)")) }
         if let timeLeftSeconds { facts.append(("time left", "about \(Wording.duration(seconds: timeLeftSeconds))")) }
         if !byVerdict.isEmpty { facts.append(("verdicts", Wording.tally(byVerdict))) }
         if let contacted, contacted > 0 { facts.append(("contacted", "\(contacted)")) }
         facts += questionLines.map { ($0.question, $0.text) } + termFacts
-        var advice: [String] =
-            waitingFor + [leftUnconfirmed.map(Wording.leftUnconfirmed), skippedListsAdvice].compactMap(\.self)
+        var advice: [String] = [leftUnconfirmed.map(Wording.leftUnconfirmed), skippedListsAdvice].compactMap(\.self)
+        if disputed != nil, waiting == 0 {
+            let retry: String = cluster.advice("dataset set \(name) --ask \(questions.joined(separator: ","))")
+            advice.append(
+                "The disputed accounts have failed, because no third volunteer came. To ask them again, run \"\(retry)\"."
+            )
+        }
         if failed > 0 {
             advice.append(
                 "The rows of failed accounts have the flag failed. \"dmcheck users show NAME\" tells why an account failed."
@@ -59,7 +65,8 @@ extension Dataset {
                 "You can write to \(counts.yes) of \(Wording.count(known, "account"))\(waiting > 0 ? " so far" : "")"
             ]
         }
-        return (lead + [TextTable.facts(facts)] + advice.map { $0.shown() }).joined(separator: "\n")
+        return (lead + [TextTable.facts(facts)] + waitingFor.map(cluster.advising) + advice.map { $0.shown() }).joined(
+            separator: "\n")
     }
 
     private var termFacts: [(name: String, value: String)] {

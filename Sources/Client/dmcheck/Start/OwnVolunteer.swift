@@ -4,12 +4,11 @@ import Foundation
 import Logging
 import Node
 import Pages
-import Synchronization
 import Values
 
 /// The vouched volunteer for Bluesky in a node's process. It uses the node's API like any other.
 ///
-/// Newcomers wait for a vouched client while it is at work. So this one unregisters whenever it cannot reach Bluesky.
+/// ``NodeDuty`` decides when it works, and for which services.
 struct OwnVolunteer: Sendable {
     /// What it takes.
     enum Scope: Hashable, Sendable {
@@ -21,24 +20,18 @@ struct OwnVolunteer: Sendable {
         case allWork
     }
 
-    private static let platform: Platform = .bluesky
-    /// How soon it notices work. It should be there before the first result.
+    static let platform: Platform = .bluesky
+    /// How soon it notices work.
     private static let pollInterval: Duration = .milliseconds(200)
-    /// The pause after a failure doubles from the first to the longest.
-    private static let pauses: ClosedRange<Duration> = .seconds(1)...(.seconds(15))
-    /// So long after the last work, an outage is no longer reported, and the next job begins with a new try.
-    private static let outageMemory: Duration = .seconds(120)
+    private static let retryPause: Duration = .seconds(1)
+    private static let profilePause: Duration = .seconds(15)
 
-    private let scope: Scope
+    let scope: Scope
     private let node: OwnNode
     private let profilePath: String
     private let environment: [String: String]
     private let pace: Double
     private let logger: Logger
-
-    /// The failures or rate limits in a row that show an outage. The checker has tried a control account before each
-    /// failure. Leaving drops the lists that are partly read, so it is more patient if it may be the only volunteer.
-    private var failuresBeforeLeaving: Int { scope == .allWork ? 3 : 1 }
 
     /// - Throws: if the environment has a wrong value.
     init(_ scope: Scope, for configuration: NodeConfiguration, logger: Logger) throws {
@@ -54,114 +47,69 @@ struct OwnVolunteer: Sendable {
 
     /// Returns when it is cancelled, or at once if it has nothing to do in this cluster.
     func work(with access: VolunteerAccess) async {
-        do {
-            try await dismissPredecessors(with: access)
-            guard scope == .allWork || !access.isPlayground else { return }
-            while scope == .nothing { try await standAside(with: access) }
-            while true {
-                while scope == .confirmations, await !access.hasSampledWork(on: Self.platform) {
-                    try await Task.sleep(for: Self.pollInterval)
-                }
-                await workUntilFailure(with: access)
-                try await waitForBluesky(with: access)
-            }
-        } catch {
-            // Only a cancellation ends a pause early.
+        guard scope == .allWork || !access.isPlayground, var duty = await duty(with: access) else { return }
+        defer { duty.stop() }
+        var pause: Duration = .zero
+        while (try? await Task.sleep(for: pause)) != nil {
+            // A step fails while a shard has no leader, which the status shows.
+            pause = (try? await duty.step()) == nil ? Self.retryPause : Self.pollInterval
         }
     }
 
-    /// The volunteer of an earlier start would otherwise be waited for, for up to an hour.
-    private func dismissPredecessors(with access: VolunteerAccess) async throws {
-        guard !access.isPlayground else { return }
-        let hasUnusedProfile: Bool = scope != .allWork && FileManager.default.fileExists(atPath: profilePath)
-        let former: Profile? = hasUnusedProfile ? try? Profile.open(profilePath, name: nil) : nil
-        for id in [access.confirmerID, former?.id].compactMap(\.self) { try await dismiss(id, with: access) }
-    }
-
-    /// Tries again while the client's shard has no leader.
-    private func dismiss(_ id: String, with access: VolunteerAccess) async throws {
-        while (try? await access.dismiss(id)) == nil { try await Task.sleep(for: Self.pauses.lowerBound) }
-    }
-
-    /// Lets some time pass in which this node confirms nothing. Newcomers must then not wait for one that has died.
-    private func standAside(for pause: Duration = Self.pauses.upperBound, with access: VolunteerAccess) async throws {
-        try await Task.sleep(for: pause)
-        if await access.hasUnconfirmedResults(on: Self.platform) { try? await access.dismissConfirmersOfAbsentNodes() }
-    }
-
-    private func workUntilFailure(with access: VolunteerAccess) async {
-        do {
-            let profile: Profile = try profile(with: access)
-            // Its new secret would end the quarantine.
-            while scope == .confirmations, try await access.isQuarantined(profile.id) {
-                try await standAside(with: access)
-            }
-            try await access.enrol(
-                profile.id, named: profile.screenName, secret: profile.secret, hasNewSecret: scope == .confirmations)
-            let outcome: VolunteerOutcome = try await run(as: profile)
-            // It is stopped together with the node, so it cannot send a last report.
-            try Task.checkCancellation()
-            try await dismiss(profile.id, with: access)
-            if case .failed(let reason) = outcome { throw CommandFailure(reason) }
-        } catch {
-            guard !Task.isCancelled else { return }
-            logger.warning(
-                "the node's volunteer has stopped, and restarts shortly", metadata: ["cause": "\(error.inWords)"])
-            try? await Task.sleep(for: Self.pauses.upperBound)
-        }
-    }
-
-    /// Returns when Bluesky answers, or its work has ended. After the first try, it is asked only while there is something
-    /// to do there.
-    private func waitForBluesky(with access: VolunteerAccess) async throws {
-        defer { access.noteObstacle(nil) }
-        var pause: Duration = Self.pauses.lowerBound
-        var lastWork: ContinuousClock.Instant = .now
-        try await Task.sleep(for: pause)
-        while let cause = await obstacle() {
-            access.noteObstacle(cause)
-            repeat {
-                pause = min(pause * 2, Self.pauses.upperBound)
-                try await standAside(for: pause, with: access)
-                if scope == .allWork { break }
-                if await access.hasSampledWork(on: Self.platform) { lastWork = .now }
-                if lastWork.duration(to: .now) > Self.outageMemory { return }
-            } while await !access.hasUnconfirmedResults(on: Self.platform)
-        }
-    }
-
-    private func obstacle() async -> String? {
-        do {
-            let addresses = PlatformAddresses(environment: environment)
-            let api = try PlatformConnection(base: addresses[Self.platform], proxies: addresses.proxies)
-            return await Self.platform.checker(api: api, tokenFile: nil, requestsPerSecond: nil).tryOnce(
-                on: Self.platform)
-        } catch {
-            return error.inWords
-        }
-    }
-
-    private func profile(with access: VolunteerAccess) throws -> Profile {
+    /// Waits until the profile can be read; `nil` if it is cancelled.
+    private func duty(with access: VolunteerAccess) async -> NodeDuty? {
         guard scope == .allWork else {
+            let hasUnusedProfile: Bool = FileManager.default.fileExists(atPath: profilePath)
+            let former: [String] = hasUnusedProfile ? (try? [Profile.open(profilePath, name: nil).id]) ?? [] : []
+            guard scope == .confirmations else {
+                return NodeDuty(of: self, as: nil, otherIDs: former + [access.confirmerID], with: access)
+            }
             var generator = SystemRandomNumberGenerator()
             var profile = Profile(screenName: Wording.confirmingNode, using: &generator)
             profile.id = access.confirmerID
-            return profile
+            return NodeDuty(of: self, as: profile, otherIDs: former, with: access)
         }
-        guard let profile = try? Profile.open(profilePath, name: Wording.ownVolunteer) else {
-            throw CommandFailure(
-                "\(profilePath) is damaged, or cannot be read or written; if it is damaged, delete it, and the "
+        repeat {
+            if let profile = try? Profile.open(profilePath, name: Wording.ownVolunteer) {
+                return NodeDuty(of: self, as: profile, otherIDs: [access.confirmerID], with: access)
+            }
+            access.noteObstacle("its volunteer has no profile; see its log")
+            try? await access.dismissOwn()
+            noteStop(
+                because:
+                    "\(profilePath) is damaged, or cannot be read or written; if it is damaged, delete it, and the "
                     + "volunteer registers again")
-        }
-        return profile
+        } while (try? await Task.sleep(for: Self.profilePause)) != nil
+        return nil
     }
 
-    private func run(as profile: Profile) async throws -> VolunteerOutcome {
+    private func noteStop(because cause: String) {
+        guard !Task.isCancelled else { return }
+        logger.warning("the node's volunteer has stopped, and restarts shortly", metadata: ["cause": "\(cause)"])
+    }
+
+    /// Works for these services until it is cancelled or fails. It is stopped together with the node, so it sends no last report.
+    func run(as profile: Profile, in services: [ServiceName], watchedBy watch: OutageWatch) async {
+        do {
+            if case .failed(let reason) = try await outcome(of: profile, in: services, watch) {
+                noteStop(because: reason)
+            }
+        } catch {
+            noteStop(because: error.inWords)
+        }
+    }
+
+    private func outcome(of profile: Profile, in services: [ServiceName], _ watch: OutageWatch) async throws
+        -> VolunteerOutcome
+    {
         let saved: SavedWorkFile? = scope == .allWork ? try SavedWorkFile(beside: profilePath) : nil
         if let warning = saved?.warning { logger.warning("\(warning)") }
+        let terms: PlatformTerms = Self.platform.definition.terms
         var configuration = VolunteerConfiguration(
             keyPrefix: String(UInt64.random(in: .min ... .max), radix: 36), seed: .random(in: .min ... .max),
-            saved: saved?.found ?? SavedWork(), platform: Self.platform.definition.terms)
+            saved: saved?.found ?? SavedWork(), platform: terms)
+        configuration.capability = terms.capability
+        configuration.capability?.services = services.map(\.text)
         configuration.triesCheckerFirst = true
         configuration.leaseSeconds = Limits.shortLeaseSeconds
         configuration.requestsPerSecond = pace
@@ -173,27 +121,19 @@ struct OwnVolunteer: Sendable {
         return try await ClusterClient.with(client) { [configuration] client in
             let checker: any Checker = try CheckerChoice.platform(Self.platform).checker(
                 environment: environment, tokenFile: nil)
-            let (stops, stop) = AsyncStream.makeStream(of: Void.self)
-            let failures = Atomic<Int>(0)
             var run = VolunteerRun(
-                client: client, profile: profile, invite: nil, checker: checker, configuration: configuration,
-                save: { saved?.save($0) ?? true }
+                client: client, profile: profile, invite: nil, checker: watch.watching(checker, on: Self.platform),
+                configuration: configuration, save: { saved?.save($0) ?? true }
             ) { notice, _ in
                 if notice.isWarning { logger.warning("the node's volunteer: \(notice)") }
-                switch notice {
-                case .waiting(.window, _): logger.info("the node's volunteer: \(notice)")
-                case .checkerFailed: break
-                case .reported: return failures.store(0, ordering: .relaxed)
-                default: return
-                }
-                if failures.add(1, ordering: .relaxed).newValue == failuresBeforeLeaving { stop.yield() }
+                if case .waiting(.window, _) = notice { logger.info("the node's volunteer: \(notice)") }
             }
             if scope == .allWork {
                 run.privateWorker = .beside(checker, client: client, environment: environment) {
                     logger.warning("the node's volunteer: \($0)")
                 }
             }
-            return await run.run(stops: stops)
+            return await run.run(stops: AsyncStream<Void> { $0.finish() })
         }
     }
 }

@@ -41,11 +41,17 @@ extension Wording {
     package static func cannotReachBluesky(_ node: String, because cause: String) -> String {
         "\(node) cannot reach Bluesky (\(cause)), so it confirms no results"
     }
+
+    package static func outvoted(_ node: String, client: String) -> String {
+        "most volunteers disagree with \(node), whose results decide: look up some accounts of \"dmcheck client observations \(client)\" "
+            + "yourself; if \(node) is wrong, run \"dmcheck client quarantine \(client) --reason wrong\" and "
+            + "\"dmcheck client revert \(client)\", and otherwise revert those volunteers"
+    }
 }
 
 extension ClusterReport {
     /// One line for each public certificate that ends soon or has ended, each proxy that names no clients, and each node that
-    /// cannot reach Bluesky. They hinder the work, although the status stays `healthy`.
+    /// cannot reach Bluesky or is outvoted. They hinder the work, although the status stays `healthy`.
     package var warnings: [String] {
         members.flatMap { member -> [String] in
             let certificate: String? = member.certificateExpiresAt.map {
@@ -55,7 +61,8 @@ extension ClusterReport {
             let bluesky: String? = member.blueskyUnreachable.map {
                 Wording.cannotReachBluesky(member.name, because: $0)
             }
-            return [certificate, proxy, bluesky].compactMap(\.self)
+            let outvoted: String? = member.outvotedClient.map { Wording.outvoted(member.name, client: $0) }
+            return [certificate, proxy, bluesky, outvoted].compactMap(\.self)
         }
     }
 

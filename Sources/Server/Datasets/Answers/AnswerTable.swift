@@ -71,6 +71,7 @@ package struct AnswerRow: Sendable {
             ownCells: filled, answer: row.answer, earlier: stored.earlier, profile: AccountProfile(stored: row.profile))
         if stored.isDoubtful == true { answer?.flags.insert(.doubtful) }
         users = row.users
+        isOwnCheck = row.facts.isOwnCheck
         look = stored.look?.limited(to: columns)
         mergedValues = stored.mergedValues?.filter { (0..<columns).contains($0.column) } ?? []
         events = row.facts.events

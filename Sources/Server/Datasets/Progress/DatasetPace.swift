@@ -129,10 +129,25 @@ package struct DatasetPace {
         } else if counts.reduce(-own, { $0 + $1.pending + $1.bucketed }) > Self.crowding * own {
             note(.behind, where: isOpen)
         }
-        note(.unconfirmed, where: \.needsSecondClient)
-        if let last = waits.indices.last, waits[last].reason == DatasetWaits.Reason.unconfirmed.rawValue {
-            waits[last].client = services.compactMap(reasons.mostUnconfirmed).first.map { "\($0.client)" }
-            waits[last].text = platform == .bluesky ? reasons.blueskyWarning : nil
+
+        let confirmed: [Values.Service] = services.compactMap(reasons.registry.service)
+        let steps: [ConfirmationStep] = services.map { ConfirmationStep(for: $0, by: reasons.totals) }
+        let obstacle: String? = confirmed.lazy.compactMap(reasons.obstacleOfNodes).first
+        for (reason, isDisputed) in [(DatasetWaits.Reason.disputed, true), (.unconfirmed, false)] {
+            let before: Int = waits.count
+            note(reason) { $0.needsSecondClient && $0.isDisputed == isDisputed }
+            guard waits.count > before else { continue }
+            waits[before].text = obstacle
+            if steps.contains(where: { $0 != .wait }) { waits[before].needsOperator = true }
+            for case .vouch(let share) in steps.reversed() where !isDisputed {
+                waits[before].client = "\(share.client)"
+            }
+        }
+        if let notice = reasons.quarantineNotice,
+            waits.contains(where: { $0.reason != DatasetWaits.Reason.behind.rawValue })
+        {
+            note(.quarantined, where: \.waitsForQuestion)
+            waits[waits.count - 1].text = notice
         }
         return waits
     }

@@ -65,7 +65,6 @@ private struct Obstacles {
 
     func sentences(for record: DatasetRecord, _ progress: DatasetProgress, _ own: OwnVolunteerState) -> [String] {
         var sentences: [String] = []
-        var remedies: [String] = []
         for platform in Platform.allCases {
             var unattended: [Question] = []
             for question in record.questions {
@@ -73,13 +72,8 @@ private struct Obstacles {
                 guard count > 0 else { continue }
                 if let fault = fault(of: question, on: platform) {
                     sentences.append("\(WaitingReasons.accounts(count, on: platform)) for \(question): \(fault).")
-                } else if let service = registry.service(question.service(on: platform)) {
-                    if !isAttended(record, progress, on: platform) { unattended.append(question) }
-                    if let remedy = reasons.howToConfirm(in: service), !remedies.contains(remedy),
-                        progress.accounts(where: { $0.platform == platform && $0.needsSecondClient }) > 0
-                    {
-                        remedies.append(remedy)
-                    }
+                } else if !isAttended(record, progress, on: platform) {
+                    unattended.append(question)
                 }
             }
             let count: Int = progress.accounts {
@@ -94,7 +88,7 @@ private struct Obstacles {
                 switch platform == .bluesky ? own : .absent {
                 case .starting: sentences.append("\(waiting) for this node, which is about to check them.")
                 case .overdue:
-                    sentences.append("\(waiting) for this node. If that lasts, it cannot reach Bluesky: see its log.")
+                    sentences.append("\(waiting) for this node. \(OwnVolunteerState.remedy)")
                 case .absent:
                     sentences.append(
                         "\(waiting) for a volunteer, and none is checking them now. "
@@ -102,13 +96,42 @@ private struct Obstacles {
                 }
             }
         }
-        let undecided: Int = progress.accounts(where: \.needsSecondClient)
-        if undecided > 0 {
-            let fact: String =
-                "\(WaitingReasons.accounts(undecided)) for another volunteer to confirm the first volunteer's result."
-            sentences.append(([fact] + remedies).joined(separator: " "))
+        sentences += confirmations(for: record, progress)
+        return sentences.isEmpty ? [] : sentences + [reasons.quarantineNotice].compactMap(\.self)
+    }
+
+    /// Says which results wait for another volunteer, and what ends that.
+    private func confirmations(for record: DatasetRecord, _ progress: DatasetProgress) -> [String] {
+        var services: [Values.Service] = []
+        var remedies: [String] = []
+        for platform in Platform.allCases {
+            func undecided(in questions: [Question]) -> Int {
+                progress.accounts {
+                    $0.platform == platform && $0.needsSecondClient && questions.contains(where: $0.waits)
+                }
+            }
+            for question in record.questions
+            where undecided(in: [question]) > 0 && fault(of: question, on: platform) == nil {
+                guard let service = registry.service(question.service(on: platform)) else { continue }
+                services.append(service)
+                let remedy: String? = reasons.howToConfirm(in: service, accounts: undecided(in: record.questions))
+                if let remedy, !remedies.contains(remedy) { remedies.append(remedy) }
+            }
         }
-        return sentences
+
+        let disputed: Int = progress.accounts { $0.needsSecondClient && $0.isDisputed }
+        let others: Int = progress.accounts(where: \.needsSecondClient) - disputed
+        var facts: [String] = []
+        if disputed > 0 {
+            facts.append(
+                "\(WaitingReasons.accounts(disputed)) for a third volunteer, because \(reasons.dispute(in: services.map(\.name)))."
+            )
+        }
+        if others > 0 {
+            facts.append(
+                "\(WaitingReasons.accounts(others)) for another volunteer to confirm the first volunteer's result.")
+        }
+        return facts.isEmpty ? [] : [(facts + remedies).joined(separator: " ")]
     }
 
     /// Adds the time left, or says that the dataset waits behind other work.
@@ -194,6 +217,8 @@ extension Dataset {
         waiting = progress.accounts(where: \.isWaiting)
         let unconfirmed: Int = progress.accounts { $0.isFailed && $0.isLeftUnconfirmed }
         leftUnconfirmed = unconfirmed > 0 ? unconfirmed : nil
+        let disputes: Int = progress.accounts(where: \.isDisputed)
+        disputed = disputes > 0 ? disputes : nil
         byVerdict = progress.byVerdict.byName
     }
 }

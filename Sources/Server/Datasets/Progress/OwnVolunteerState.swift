@@ -9,6 +9,11 @@ enum OwnVolunteerState {
     case starting
     case overdue
 
+    /// What to do when it is overdue.
+    static let remedy: String =
+        "If that lasts, it cannot reach Bluesky. Then run \"dmcheck work --checker bluesky\" as the operator on a machine that can, "
+        + "or press \"Check in this tab\" in the console."
+
     /// An idle volunteer asks for work at least twice in this time.
     fileprivate static let startSeconds: Int = 60
 }

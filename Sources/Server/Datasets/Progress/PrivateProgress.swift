@@ -96,7 +96,7 @@ struct PrivateProgress {
             let tasks: String = work.joined(separator: " and ")
             let text: String =
                 ownVolunteer == .overdue
-                ? "This node has yet to \(tasks). If that lasts, it cannot reach Bluesky: see its log."
+                ? "This node has yet to \(tasks). \(OwnVolunteerState.remedy)"
                 : "Only a volunteer that you vouch for may \(tasks), and none is running. Run "
                     + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust."
             note(.noVouchedVolunteer, accounts: withoutTies, text)

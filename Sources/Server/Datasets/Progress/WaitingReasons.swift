@@ -10,7 +10,7 @@ package struct WaitingReasons: Sendable {
     private var networksAtLimit: Int = 0
     /// The clients whose cool-down comes from a revert of their results.
     private var reverted: Set<ClientID> = []
-    private let proxyWarning: String?
+    let proxyWarning: String?
     let blueskyWarning: String?
 
     package init(registry: Registry, totals: ShardStatistics, asking access: DatasetAccess) async {
@@ -72,7 +72,10 @@ package struct WaitingReasons: Sendable {
     /// The sentences for all services. A throttle concerns every service, and is named once.
     package var all: [String] {
         var seen: Set<String> = []
-        return totals.services.flatMap { sentences(for: $0.service) }.filter { seen.insert($0).inserted }
+        let sentences: [String] = totals.services.flatMap { self.sentences(for: $0.service) }.filter {
+            seen.insert($0).inserted
+        }
+        return sentences.isEmpty ? [] : sentences + [quarantineNotice].compactMap(\.self)
     }
 
     package func sentences(for name: ServiceName) -> [String] {
@@ -83,7 +86,8 @@ package struct WaitingReasons: Sendable {
         let trust: ServiceTrust = totals.trust.services.first { $0.service == name } ?? ServiceTrust(service: name)
         let others: Int = waiting - trust.awaitingSecond - trust.awaitingThird
         // A lone volunteer may work for hours, and the operator must learn early that nobody confirms it.
-        guard counts.leased == 0 || others <= 0 || loneVolunteer(in: name) != nil else { return [] }
+        let hasLoneVolunteer: Bool = totals.unconfirmed.count { $0.service == name } == 1
+        guard counts.leased == 0 || others <= 0 || hasLoneVolunteer else { return [] }
         var sentences: [String] = limits(on: [name])
         if others > 0, counts.leased == 0, !totals.isAllInCoolDown([name]) {
             sentences.append(
@@ -96,9 +100,12 @@ package struct WaitingReasons: Sendable {
         }
         if trust.awaitingThird > 0 {
             sentences.append(
-                "\(Self.accounts(trust.awaitingThird)) for a third volunteer, because two disagree (service \(name)).")
+                "\(Self.accounts(trust.awaitingThird)) for a third volunteer, because \(dispute(in: [name])) (service \(name))."
+            )
         }
-        if others < waiting, let remedy = howToConfirm(in: service) { sentences.append(remedy) }
+        if others < waiting, let remedy = howToConfirm(in: service, accounts: waiting - others) {
+            sentences.append(remedy)
+        }
         return sentences
     }
 
@@ -132,70 +139,52 @@ package struct WaitingReasons: Sendable {
         return count == 1 ? "1 account\(place) waits" : "\(count) accounts\(place) wait"
     }
 
-    /// Advice on how to get a volunteer for these accounts. A suggested command that costs money includes `--limit`.
+    /// Advice on how to get a volunteer for these accounts.
     package func remedy(for service: Service, accounts: Int) -> String {
         let start: String = Self.howToStartVolunteer(for: service, accounts: accounts)
         guard networksAtLimit == 0 else { return "Other networks still get work. \(start)" }
-        guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
-        var bars: String =
-            " If a client is running but idle, it may have given these accounts back, already reported them, or "
-            + "reached its usersPerWindow or maxOutstanding."
-        if totals.clients.contains(where: { $0.state == .quarantined && $0.count > 0 }) {
-            bars += " A client that is quarantined (\"dmcheck client list\") gets none."
-        }
         let agreeing: Int = service.settings.redundancy
-        return start + (agreeing > 1 ? " Each needs \(agreeing) volunteers that agree." : "") + bars
+        return start + (agreeing > 1 ? " Each needs \(agreeing) volunteers that agree." : "")
     }
 
     private static func howToStartVolunteer(for service: Service, accounts: Int) -> String {
-        let ownChecker = "\"dmcheck work --service \(service.name) --checker exec:COMMAND\""
-        guard !service.settings.ownChecker else { return "Run \(ownChecker) with the service's own checker." }
-
-        let platform: Platform = service.platform
-        let cents: Int = accounts * platform.definition.terms.centsPerUser
-        let token: String =
-            " --checker-token-file FILE --limit \(accounts)\" (\"dmcheck login \(platform)\" writes the file; it costs at most "
-            + "\(cents / 100).\(cents % 100 / 10)\(cents % 10) USD\(service.schema == .users ? ", and the accounts in lists count too" : ""))"
-        let start: String =
-            "Run \"dmcheck work --checker \(platform)" + (platform.definition.terms.needsToken ? token : "\"")
-            + ", or hand out the link of \"dmcheck invite create\"."
+        let work: String = workCommand(for: service, accounts: accounts)
+        guard !service.settings.ownChecker else { return "Run \(work)." }
+        let start: String = "Run \(work), or hand out the link of \"dmcheck invite create\"."
         guard !service.name.isBuiltIn else { return start }
 
         let question = service.schema == .users ? "follows" : "direct messages"
         return "If the service has a question of its own, run \"dmcheck service set \(service.name) ownChecker=true\" "
-            + "and \(ownChecker). If it asks about \(question): \(start)"
+            + "and \(ownCheckerCommand(for: service)). If it asks about \(question): \(start)"
     }
 
-    /// The client with the most results that are left waiting for a confirmation.
-    func mostUnconfirmed(in service: ServiceName) -> UnconfirmedShare? {
-        totals.unconfirmed.first { $0.service == service }
+    private static func ownCheckerCommand(for service: Service) -> String {
+        "\"dmcheck work --service \(service.name) --checker exec:COMMAND\""
     }
 
-    /// The same, if no other client has any.
-    private func loneVolunteer(in service: ServiceName) -> UnconfirmedShare? {
-        totals.unconfirmed.count { $0.service == service } == 1 ? mostUnconfirmed(in: service) : nil
-    }
-
-    /// How the operator can get unconfirmed results confirmed or accepted; `nil` while a vouched client is about to do that.
-    func howToConfirm(in service: Service) -> String? {
-        guard service.settings.trust == .sampled else { return "Hand out the link of \"dmcheck invite create\"." }
-        let share: UnconfirmedShare? = mostUnconfirmed(in: service.name)
-        let isForNode: Bool = service.platform == .bluesky && !service.settings.ownChecker
-        if isForNode, share == nil { return nil }
-
-        var sentences: [String] = isForNode ? blueskyWarning.map { ["The node \($0)."] } ?? [] : []
-        sentences.append(
-            share.map {
-                "\($0.users) of them \($0.users == 1 ? "is" : "are") from the client \($0.client). If you trust that volunteer, "
-                    + "run \"dmcheck client vouch \($0.client)\": its results then count, without another look-up."
-            } ?? "If you trust a volunteer, run \"dmcheck client vouch ID\".")
-        let options = service.settings.ownChecker ? " --service \(service.name) --checker exec:COMMAND" : ""
-        sentences.append("Otherwise run \"dmcheck work\(options)\" as the operator, or invite more volunteers.")
-        if service.settings.distinctNetworks {
-            let cause: String = proxyWarning.map { ", and \($0)" } ?? " (distinctNetworks)"
-            sentences.append("Volunteers in one network do not confirm each other\(cause).")
+    /// The command that checks these accounts, in quotes. If it costs money, it has a `--limit`.
+    static func workCommand(for service: Service, accounts: Int) -> String {
+        guard !service.settings.ownChecker else {
+            return "\(ownCheckerCommand(for: service)) with the service's own checker"
         }
-        return sentences.joined(separator: " ")
+        let platform: Platform = service.platform
+        guard platform.definition.terms.needsToken else { return "\"dmcheck work --checker \(platform)\"" }
+
+        let cents: Int = accounts * platform.definition.terms.centsPerUser
+        let lists: String = service.schema == .users ? ", and the accounts in lists count too" : ""
+        return "\"dmcheck work --checker \(platform) --checker-token-file \(platform).token --limit \(accounts)\" "
+            + "(\"dmcheck login \(platform) --client-id ID\" writes the file; it costs at most "
+            + "\(cents / 100).\(cents % 100 / 10)\(cents % 10) USD\(lists))"
+    }
+
+    /// Says that volunteers are quarantined, if some are.
+    var quarantineNotice: String? {
+        guard let count = totals.clients.first(where: { $0.state == .quarantined })?.count, count > 0 else {
+            return nil
+        }
+        return
+            "\(count == 1 ? "1 volunteer was" : "\(count) volunteers were") quarantined, and \(count == 1 ? "gets" : "get") no "
+            + "work: see \"dmcheck client list --state quarantined\"."
     }
 }
 

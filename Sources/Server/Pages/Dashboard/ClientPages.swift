@@ -118,7 +118,7 @@ struct ClientPages {
             client.reason.map { "<p>Reason: \($0)</p>" } ?? "",
             Self.faults(of: client),
             .tiles([
-                ("reliability", Self.score(Agreement(compared: reliability.compared, agreed: reliability.agreed))),
+                ("reliability", Self.score(Agreement(withDisputesOf: reliability))),
                 ("compared", HTML.number(reliability.compared)),
                 ("agreed", HTML.number(reliability.agreed)),
                 (
@@ -193,15 +193,17 @@ struct ClientPages {
             ["volunteer", "state", "faults", "buckets", "results", "reliability", "last seen"]
             + (visit.source.isSignedIn ? ["actions"] : [])
         return .table(heads, clients, id: { "client-\($0.id)" }) { client in
-            let agreement: Agreement =
-                client.reliability.map { Agreement(compared: $0.compared, agreed: $0.agreed) } ?? Agreement()
+            let agreement: Agreement = client.reliability.map(Agreement.init(withDisputesOf:)) ?? Agreement()
+            let disputed: Int = client.reliability?.disputed ?? 0
+            let details: HTML =
+                "<br><small>\(Self.ratio(agreement))\(disputed == 0 ? "" : "<br>\(disputed) in dispute" as HTML)</small>"
             // Anybody can choose any name, so the number tells namesakes apart.
-            let subtitle: String = client.isConfirmingNode ? "a node that confirms" : client.id
+            let subtitle: String = client.node.map { "the node \($0)" } ?? client.id
             let cells: [HTML] = [
                 "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a><br><small>\(subtitle)</small>",
                 "<div class=\"states\">\(states(of: client))\(client.vouched == true ? HTML.pill("vouched for", "good") : "")</div>",
                 "\(client.faultCount)", Self.buckets(of: client), "\(Self.resultCount(client))",
-                "<b>\(Self.score(agreement))</b>\(agreement.compared == 0 ? "" : "<br><small>\(Self.ratio(agreement))</small>" as HTML)",
+                "<b>\(Self.score(agreement))</b>\(agreement.compared == 0 ? "" : details)",
                 .time(client.lastAccessAt),
                 buttons(for: client),
             ]
@@ -260,6 +262,10 @@ struct ClientPages {
 }
 
 extension Agreement {
+    fileprivate init(withDisputesOf reliability: Reliability) {
+        self.init(compared: reliability.comparedOrDisputed, agreed: reliability.agreed)
+    }
+
     fileprivate init(_ shown: ClientGroup.Agreement) { self.init(compared: shown.compared, agreed: shown.agreed) }
 }
 

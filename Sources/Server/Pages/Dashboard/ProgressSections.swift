@@ -34,7 +34,9 @@ struct ProgressSections {
         if let counts = dataset.byCanWrite, accountsOnX < dataset.accounts { return sentence(for: counts) }
         let (open, known): (Int, Int) = (dataset.byVerdict["dm"] ?? 0, dataset.byVerdict.values.reduce(0, +))
         // The table shows an unconfirmed answer, with a remark.
-        let isUnconfirmed: Bool = waits.waits.contains { $0.reason == DatasetWaits.Reason.unconfirmed.rawValue }
+        let isUnconfirmed: Bool = waits.waits.contains {
+            [.unconfirmed, .disputed].contains(DatasetWaits.Reason(rawValue: $0.reason))
+        }
         let answer: String = isUnconfirmed ? "confirmed answer" : "answer"
         guard known > 0 else { return "No account has its \(answer) yet." }
         let rest: HTML =
@@ -108,7 +110,7 @@ struct ProgressSections {
     /// Whether the line has the button that starts this tab. Some advice has that button itself.
     private var offersTab: Bool {
         !setup.hasOwnVolunteer && accountsOnX < dataset.accounts
-            && !hasWait(for: [.noVolunteer, .noVouchedVolunteer, .unconfirmed])
+            && !hasWait(for: [.noVolunteer, .noVouchedVolunteer, .unconfirmed, .disputed])
     }
 
     private func hasWait(for reasons: [DatasetWaits.Reason]) -> Bool {
@@ -177,7 +179,6 @@ struct ProgressSections {
             "\(PlainWords.count(wait.accounts, "account", "accounts")) on \(platform.definition.title) "
             + (wait.accounts == 1 ? "waits" : "wait")
         let question: String = PlainWords.service(wait.service ?? "")
-        let inThisTab: HTML = setup.hasOwnVolunteer ? "" : Self.startButton
         let client: String = wait.client ?? ""
         let end: String =
             wait.until.map { String(Timestamp($0).text.prefix(19)).replacing("T", with: " ") + " UTC" } ?? ""
@@ -195,33 +196,37 @@ struct ProgressSections {
                 .button("Reinstate", call: "POST /v1/clients/\(client)/reinstate", about: "volunteer \(client)"))
         case .network: return Self.advice(id, "\(who). \(wait.text ?? "")")
         case .noVolunteer where platform == .x:
-            let folder: String = setup.dataFolder.map { " --data \($0.shellWord)" } ?? ""
             // Reading lists costs more than looking up their owners, but `--limit` still bounds the total cost.
             return """
                 <div id="\(id)" class="advice"><p>\(who). X charges \(PlainWords.price(of: 1, on: .x)) for each account that is \
                 read, also in a list. These commands read at most \(wait.accounts), for at most \
                 \(PlainWords.price(of: wait.accounts, on: .x))\(dataset.questions == ["dm"] ? "" : "; lists need a higher limit"). \
                 Run them on the computer where dmcheck runs:</p>
-                <pre>dmcheck login x --client-id ID --checker-token-file x.token
-                dmcheck work --checker x --checker-token-file x.token --limit \(String(wait.accounts))\(folder)</pre>\(StartForm.termsOfX)</div>
+                \(commandsForX(limit: wait.accounts))</div>
                 """
         case .noVolunteer where setup.hasOwnVolunteer:
-            return Self.advice(id, "\(who) for this computer. If that lasts, it cannot reach Bluesky.")
-        case .noVolunteer: return Self.advice(id, "\(who), and nobody is checking them now.", inThisTab)
+            return Self.advice(
+                id, "\(who) for this computer. If that lasts, it cannot reach Bluesky.", Self.startButton)
+        case .noVolunteer: return Self.advice(id, "\(who), and nobody is checking them now.", Self.startButton)
         case .paused:
             let resume: HTML = .button(
                 "Resume", call: "POST /v1/services/\(wait.service ?? "")/resume", about: question)
             return Self.advice(id, "\(who), because “\(question)” is paused.", resume)
         case .noService: return Self.advice(id, "\(who), but “\(question)” has been turned off permanently.")
-        case .unconfirmed: return confirmationAdvice(id, who, for: wait, tab: platform == .x ? "" : inThisTab)
+        case .unconfirmed, .disputed: return confirmationAdvice(id, who, for: wait, on: platform)
+        case .quarantined:
+            return Self.advice(
+                id, "Some volunteers were quarantined, and get no work.",
+                "<a href=\"/dashboard/clients?state=quarantined\">Show them</a>")
         case .behind: return Self.advice(id, "\(who), while other lists are being checked too.")
         case .noVouchedVolunteer where setup.hasOwnVolunteer:
             return Self.advice(
-                id, "This computer has yet to read \(privateWork). If that lasts, it cannot reach Bluesky.")
+                id, "This computer has yet to read \(privateWork). If that lasts, it cannot reach Bluesky.",
+                Self.startButton)
         case .noVouchedVolunteer:
             return Self.advice(
                 id, "Only this tab, or a volunteer that you vouch for, may read \(privateWork). None is at work now.",
-                inThisTab)
+                Self.startButton)
         case .sender:
             // Keep only the cause. The rest of the node's text is advice for the command line.
             let fault: Substring = (wait.text ?? "").split(separator: " Name other senders").first ?? ""
@@ -233,17 +238,44 @@ struct ProgressSections {
         }
     }
 
-    private func confirmationAdvice(_ id: String, _ who: String, for wait: DatasetWaits.Wait, tab: HTML) -> HTML {
-        let hasNode: Bool =
-            volunteers?.items.contains { $0.isConfirmingNode && $0.state == "active" } == true
-        if wait.platform == Platform.bluesky.rawValue, hasNode, wait.client == nil, wait.text == nil {
-            return Self.advice(
-                id, "\(who) for the node, which repeats a new volunteer's first look-ups. You need not do anything.")
+    private func commandsForX(limit: Int) -> HTML {
+        let folder: String = setup.dataFolder.map { " --data \($0.shellWord)" } ?? ""
+        return """
+            <pre>dmcheck login x --client-id ID --checker-token-file x.token
+            dmcheck work --checker x --checker-token-file x.token --limit \(String(limit))\(folder)</pre>\(StartForm.termsOfX)
+            """
+    }
+
+    private func confirmationAdvice(_ id: String, _ who: String, for wait: DatasetWaits.Wait, on platform: Platform)
+        -> HTML
+    {
+        let isDisputed: Bool = wait.reason == DatasetWaits.Reason.disputed.rawValue
+        let hasNode: Bool = volunteers?.items.contains { $0.isConfirmingNode && $0.state == "active" } == true
+        if platform == .bluesky, hasNode, wait.needsOperator != true, wait.text == nil {
+            let task: String =
+                isDisputed ? "decides where volunteers disagree" : "repeats a new volunteer's first look-ups"
+            return Self.advice(id, "\(who) for the node, which \(task). You need not do anything.")
         }
 
-        var sentences: [String] = ["\(who) for a second volunteer to confirm an answer. “All” shows it meanwhile."]
-        if let warning = wait.text { sentences.append("The node \(warning).") }
-        guard let client = wait.client else { return Self.advice(id, sentences.joined(separator: " "), tab) }
+        let cause: String =
+            isDisputed
+            ? "\(who) for a third volunteer, because two disagree."
+            : "\(who) for a second volunteer to confirm an answer. “All” shows it meanwhile."
+        var sentences: [String] = [cause] + [wait.text].compactMap(\.self)
+        let tab: HTML = platform == .bluesky ? Self.startButton : ""
+        guard let client = wait.client else {
+            guard platform == .x, wait.needsOperator == true else {
+                return Self.advice(id, sentences.joined(separator: " "), tab)
+            }
+            let accounts: Int = waits.waits.filter { $0.needsOperator == true && $0.platform == wait.platform }.reduce(
+                0
+            ) { $0 + $1.accounts }
+            sentences.append(
+                "Invite another volunteer, or decide them yourself with these commands, for at most \(PlainWords.price(of: accounts, on: .x))."
+            )
+            let invite: HTML = "<a href=\"/dashboard/clients#inviting\">Invite a volunteer</a>"
+            return Self.advice(id, sentences.joined(separator: " "), "\(invite)\(commandsForX(limit: accounts))")
+        }
 
         let name: String = volunteers?.items.first { $0.id == client }?.name ?? "volunteer \(client)"
         sentences.append(

@@ -12,7 +12,9 @@ extension Endpoints {
             Route(custom: RegisterClient.self, at: .clientsHome, handler: register),
             Route(ShowClient.self, at: .callersHome) { operation, call in
                 let isOwn = if case .client = call.caller { true } else { false }
-                var client = Client(try await call.run(ClientCall(client: operation.id)), isOwn: isOwn)
+                let record: ClientRecord = try await call.run(ClientCall(client: operation.id))
+                var client = Client(record, isOwn: isOwn)
+                if !isOwn { client.node = await nodes(of: [record])[record.id] }
                 if operation.unconfirmed { client.awaitsConfirmation = try await awaitsConfirmation(operation.id) }
                 return client
             },
@@ -24,7 +26,12 @@ extension Endpoints {
             Route(ListClients.self) { operation, call in
                 let states = operation.state?.split(separator: ",").compactMap { ClientState(rawValue: String($0)) }
                 let page = try await clients(in: states, onlySanctioned: operation.sanctioned, call)
-                return Page(page) { Client($0, isOwn: false) }
+                let nodes: [ClientID: String] = await nodes(of: page.items)
+                return Page(page) { record in
+                    var client = Client(record, isOwn: false)
+                    client.node = nodes[record.id]
+                    return client
+                }
             },
             Route(ListClientActivity.self) { operation, call in
                 let page = try await call.list(.activity(of: operation.id, from: operation.from, to: operation.to))
@@ -39,7 +46,9 @@ extension Endpoints {
                 try await administer(operation.id, call) { CommandCall(.reinstate($0), to: .client($0)) }
             },
             Route(VouchForClient.self, at: .clientsHome) { operation, call in
-                try await administer(operation.id, call) { CommandCall(.vouch($0, .given), to: .client($0)) }
+                try await administer(operation.id, call) {
+                    CommandCall(.vouch($0, operation.own ? .own : .given), to: .client($0))
+                }
             },
             Route(UnvouchClient.self, at: .clientsHome) { operation, call in
                 try await administer(operation.id, call) { CommandCall(.vouch($0, .withdrawn), to: .client($0)) }
@@ -48,6 +57,16 @@ extension Endpoints {
                 try await administer(operation.id, call) { ResetCall(client: $0) }
             },
         ]
+    }
+
+    /// The nodes of those that are a node's own volunteer. They only explain, so a shard that cannot be read fails nothing.
+    private func nodes(of records: [ClientRecord]) async -> [ClientID: String] {
+        let names: [String] = [Wording.confirmingNode, Wording.ownVolunteer]
+        guard let first = records.first(where: { names.contains($0.screenName) }) else { return [:] }
+        let listing = QueryCall.nodeVolunteers(asKnownTo: first.id)
+        let volunteers: [NodeVolunteer] =
+            (try? await environment.performer.run(listing, for: .node, stale: StaleRead())) ?? []
+        return Dictionary(volunteers.map { ($0.client, $0.node.name) }) { first, _ in first }
     }
 
     /// The number would tell a client whether it is trusted. Any replica may answer, so the leaders have no extra work.

@@ -138,6 +138,7 @@ extension Cluster.Member {
         certificateExpired = member.warnings?.isCertificateExpired == true ? true : nil
         proxyWithoutClients = member.warnings?.proxyWithoutClients
         blueskyUnreachable = member.warnings?.blueskyObstacle
+        outvotedClient = member.warnings?.outvotedClient?.description
         guard !member.findings.isEmpty else { return }
         damage = member.findings.map { finding in
             .with {

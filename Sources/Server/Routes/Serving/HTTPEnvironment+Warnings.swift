@@ -5,16 +5,20 @@ import Logging
 import Synchronization
 import Values
 
-/// Why the volunteer in the node's process cannot reach Bluesky. The volunteer sets it, and the status shows it.
-package final class BlueskyObstacle: Sendable {
-    private let state: Mutex<String?> = Mutex(nil)
+/// What is wrong with the volunteer in the node's process. The volunteer sets it, and the status shows it.
+package final class VolunteerNews: Sendable {
+    private let state: Mutex<(obstacle: String?, outvoted: ClientID?)> = Mutex((nil, nil))
 
-    var cause: String? { state.withLock { $0 } }
+    /// Why it cannot reach Bluesky.
+    var obstacle: String? { state.withLock { $0.obstacle } }
+    /// Its id, while most volunteers disagree with it.
+    var outvoted: ClientID? { state.withLock { $0.outvoted } }
 
-    package func set(_ cause: String?) { state.withLock { $0 = cause } }
+    package func setObstacle(_ cause: String?) { state.withLock { $0.obstacle = cause } }
+    package func setOutvoted(_ client: ClientID?) { state.withLock { $0.outvoted = client } }
 }
 
-/// This node's warnings about its public certificate, its proxy and its way to Bluesky.
+/// This node's warnings about its public certificate, its proxy and its own volunteer.
 extension HTTPEnvironment {
     /// Automatic renewals begin about a month before the end, so by now several have failed.
     private static let certificateWarningSeconds: TimeInterval = 14 * 86_400
@@ -22,7 +26,8 @@ extension HTTPEnvironment {
     var warnings: NodeWarnings {
         var warnings = NodeWarnings()
         warnings.proxyWithoutClients = proxyWatch.proxyWithoutClients
-        warnings.blueskyObstacle = blueskyObstacle.cause
+        warnings.blueskyObstacle = volunteerNews.obstacle
+        warnings.outvotedClient = volunteerNews.outvoted
         let today: Date = now().date
         if let end = publicCertificateEnd(), end.timeIntervalSince(today) <= Self.certificateWarningSeconds {
             warnings.certificateExpiresAt = Timestamp(end)
@@ -41,7 +46,7 @@ extension HTTPEnvironment {
         proxyWatch.proxyWithoutClients.map { Wording.proxyWithoutClients(at: $0, of: nodeInWords) }
     }
 
-    var blueskyWarning: String? { blueskyObstacle.cause.map { Wording.cannotReachBluesky(nodeInWords, because: $0) } }
+    var blueskyWarning: String? { volunteerNews.obstacle.map { Wording.cannotReachBluesky(nodeInWords, because: $0) } }
 
     private var nodeInWords: String { name ?? "this node" }
 
@@ -55,7 +60,8 @@ extension HTTPEnvironment {
             reported = present
             report(present)
 
-            let sentences: [String] = [certificateWarning, proxyWarning, blueskyWarning].compactMap(\.self)
+            let outvoted: String? = present.outvotedClient.map { Wording.outvoted(nodeInWords, client: "\($0)") }
+            let sentences: [String] = [certificateWarning, proxyWarning, blueskyWarning, outvoted].compactMap(\.self)
             for sentence in sentences where !logged.contains(sentence) { logger.warning("\(sentence)") }
             logged = sentences
         } while (try? await Task.sleep(for: .seconds(1))) != nil

@@ -60,7 +60,7 @@ package struct HTTPEnvironment: Sendable {
     /// The long polls on this node, including forwarded ones.
     let longPolls = LongPolls()
     let proxyWatch: ProxyWatch = ProxyWatch()
-    package let blueskyObstacle: BlueskyObstacle = BlueskyObstacle()
+    package let volunteerNews: VolunteerNews = VolunteerNews()
     package let grantMeter: GrantMeter = GrantMeter()
     package let address: PublicAddress = PublicAddress()
     /// Where snapshots for backups are taken; `nil` where nothing is stored.

@@ -6,7 +6,7 @@ import Testing
 import Values
 
 /// A list on Bluesky that grows while the nodes are replaced. Its two old volunteers are not vouched for, and share an
-/// address, so only the nodes can confirm them.
+/// address, so only the nodes can confirm them. A third one calls every account suspended.
 final class MixedJob {
     private static let accounts = (0..<1500).map {
         SampleWorld.Account("job\($0).example", $0.isMultiple(of: 3) ? "all" : "none", did: "did:plc:job\($0)")
@@ -33,10 +33,13 @@ final class MixedJob {
 
     func run(in cluster: MixedCluster) async throws {
         try await cluster.expectSafeDefaults()
-        let terms: JSON = ["uses": 2, "expiresInSeconds": 600]
+        let terms: JSON = ["uses": 3, "expiresInSeconds": 600]
         let invitation = try await cluster.node(1).call(.POST, "/v1/invites", terms, status: [201])
         let invite = try #require(invitation.json["invite"].string)
         for _ in 1...2 { try cluster.startVolunteer(.old, checker: ["bluesky", "--invite=\(invite)"]) }
+        let liar = #"exec:sed 's/}$/,"verdict":"suspended"}/'"#
+        try cluster.startVolunteer(
+            .old, checker: [liar, "--service=dmcheck-bluesky", "--speed=500", "--invite=\(invite)"])
         for number in 1...3 {
             try await list(300 * number, at: cluster.node(1))
             try await cluster.replace(number, with: .new)
@@ -51,6 +54,7 @@ final class MixedJob {
         let verdicts = try rows.map { try JSON(text: String($0))["verdict"].string }
         try #require(verdicts == Self.accounts.map { $0.setting == "all" ? "dm" : "non_dm" })
         try await node.call(.GET, "/v1/clients") { $0["items"].array.contains { $0["screenName"] == "dmcheck_node" } }
+        try await node.eventually("/v1/clients?state=quarantined") { $0["items"].array.count == 1 }
         let allWork = cluster.volunteers.allSatisfy(\.isRunning)
         try #require(allWork, "a volunteer has stopped; see volunteers.log")
     }

@@ -150,7 +150,7 @@ struct ViewTests {
     }
 
     @Test(
-        "a page offers its tab only if the node does not check, and gives a node that does a minute to begin",
+        "a page offers its tab at once if the node does not check, and gives a node that does a minute to begin",
         arguments: [false, true])
     func checkingInTab(hasOwnVolunteer: Bool) async throws {
         try await TestNode.run(shards: 1, hasOwnVolunteer: hasOwnVolunteer) { node in
@@ -163,7 +163,8 @@ struct ViewTests {
             let page = try await node.api.operate(.GET, "/dashboard/datasets/people").text
             #expect(page.contains("1 account on Bluesky waits"))
             #expect(page.contains("cannot reach Bluesky") == hasOwnVolunteer)
-            #expect(page.contains("Check in this tab") == !hasOwnVolunteer)
+            #expect(first.contains("Check in this tab") == !hasOwnVolunteer)
+            #expect(page.contains("Check in this tab"))
         }
     }
 

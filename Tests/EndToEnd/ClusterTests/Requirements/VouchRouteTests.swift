@@ -22,7 +22,7 @@ struct VouchRouteTests {
             let lease = try await volunteer.take()
             #expect(try await reasons() == "")
             _ = try await volunteer.report(lease.id, of: lease.names)
-            for part in ["5 accounts wait for a second", "client vouch \(volunteer.id)", "distinctNetworks"] {
+            for part in ["5 accounts wait for a second", "client vouch \(volunteer.id)", "from other networks"] {
                 #expect(try await reasons().contains(part))
             }
             #expect(try await node.api.operate(.GET, "/v1/stats").json["waitingFor"] == node.counts()["waitingFor"])

@@ -31,19 +31,9 @@ struct ControlLookUp: Sendable {
     }
 }
 
-extension Checker {
-    /// Looks the platform's own account up, and closes the checker. Returns why that has failed, if it has.
-    package func tryOnce(on platform: Platform) async -> String? {
-        var cause: String?
-        do { try await check([platform.ownAccount]) { _ in } } catch { cause = error.inWords }
-        await close()
-        return cause
-    }
-}
-
 extension Platform {
     /// The platform's own account. It is public, and will not go away.
-    var ownAccount: UserReference {
+    package var ownAccount: UserReference {
         switch self {
         case .x: UserReference(screenName: "X")
         case .bluesky: UserReference(screenName: "bsky.app")

@@ -34,9 +34,10 @@ function timeLeft({ finished, remaining, timeLeftSeconds: seconds }) {
 }
 
 /** @param {Figures} figures @returns {string} */
-function totals({ finished, remaining, accounts }) {
+function totals({ finished, remaining, accounts, rounded }) {
   const total = finished + remaining;
-  if (total === 0) return "The list is empty.";
+  // Rounded figures are some minutes late, so the work may have begun since.
+  if (total === 0) return rounded ? "No figures yet." : "The list is empty.";
   // An account counts once for each question that is asked about it.
   return total > accounts ? `of the answers about ${number(accounts)} accounts` : `${number(finished)} of ${number(total)} accounts`;
 }
@@ -60,7 +61,7 @@ export function showFigures(reading) {
 
   const total = figures.finished + figures.remaining;
   const thousandths = total && Math.floor((1000 * figures.finished) / total);
-  byID("percent").textContent = `${thousandths / 10}%`;
+  byID("percent").textContent = total === 0 && figures.rounded ? "–" : `${thousandths / 10}%`;
   byID("totals").textContent = totals(figures);
   byID("progress").setAttribute("value", String(thousandths / 1000));
   byID("time-left").textContent = timeLeft(figures);
