@@ -26,7 +26,7 @@ extension RealNodes {
         private static let withEras = withContacts.filter { $0 != "3a332fa" }
         private static let shiftedClock = URL(filePath: recordings).appending(path: "../../Tools/ShiftedClock/run")
             .standardized.path
-        private static let secret = "recording-recording-recording-recording-recording"
+        static let secret = "recording-recording-recording-recording-recording"
 
         /// For what a release does after it has opened: the oldest one, the newest, and one that the seed draws.
         private static func sample(_ releases: [String]) -> [String] {
@@ -114,34 +114,6 @@ extension RealNodes {
             #expect([agreed["verdict"], agreed["clients"]] == ["unknown", ["4", "5"]])
             let contacts = try await api.operate(.GET, "/v1/users/uma.example.org/all").json["contacts"].array
             #expect(contacts.map { $0["note"] } == ["zweite Grüße", "pitched"])
-        }
-
-        /// The vouched client 1 has confirmed client 2, and the three results of client 3 wait.
-        @Test(
-            "its cluster keeps invites and spot checks, and a vouched client confirms the results that wait",
-            arguments: releases(with: "defaults.tar.gz"), ["defaults.tar.gz", "defaults.backup.gz"])
-        func safeDefaults(release: String, file: String) async throws {
-            try await unpack(file, of: release)
-            try await serve(keepsDefaults: true) { api in
-                let stranger: JSON = ["screenName": "stranger", "secret": .string(Self.secret)]
-                #expect(try await api.call(.PUT, "/v1/clients/9", body: stranger).slug == "invite-required")
-                let confirmed = try await Self.cells(["verdict", "flags"], of: "datasets/confirmed/rows", at: api)
-                #expect(confirmed == Array(repeating: ["dm", ""], count: 40))
-                #expect(try await api.operate(.GET, "/v1/datasets/waiting").json["done"] == 0)
-
-                let vouched = Self.client(1, at: api)
-                try await eventually("the results that waited are confirmed") {
-                    let grant = try await vouched.call(
-                        .POST, "/v1/leases", ["service": "dmcheck", "onlyConfirm": true])
-                    for lease in grant.json["leases"].array {
-                        let rows: [JSON] = lease.names.map { ["screenName": .string($0), "verdict": "dm"] }
-                        _ = try await vouched.report(lease.id, rows)
-                    }
-                    return try await api.operate(.GET, "/v1/datasets/waiting").json["done"] == 3
-                }
-                let verdict = try await api.operate(.GET, "/v1/users/w1").json["verdicts"][0]
-                #expect(Set(verdict["clients"].array) == ["1", "3"])
-            }
         }
 
         private func expectDataset(_ api: API, hasBluesky: Bool) async throws {
@@ -445,7 +417,7 @@ extension RealNodes {
         private func id(_ letter: Character) -> String { "did:plc:" + String(repeating: letter, count: 24) }
 
         /// These fields of each item of a page.
-        private static func cells(_ fields: [String], of path: String, at api: API) async throws -> [[String]] {
+        static func cells(_ fields: [String], of path: String, at api: API) async throws -> [[String]] {
             try await api.operate(.GET, "/v1/\(path)").json["items"].array.map { item in
                 fields.map { item[$0].string ?? "(none)" }
             }
