@@ -51,6 +51,16 @@ class Advice(Campaign):
                 self.follow(name, command)
                 self.finish(name, [], service)
 
+    def test_when_the_node_cannot_reach_bluesky(self):
+        reachable = self.variables["DMCHECK_BLUESKY_URL"]
+        self.variables["DMCHECK_BLUESKY_URL"] = "http://127.0.0.1:9"
+        self.start("--work")
+        self.variables["DMCHECK_BLUESKY_URL"] = reachable
+        self.add("people", 9)
+        self.said("dataset", "set", "people", "--from", self.bluesky.world.add("me", "all").handle)
+        self.assertIn("cannot reach Bluesky", self.follow("people", "work"))
+        self.assertIn("You can write to 3 of 9 accounts", self.said("dataset", "show", "people"))
+
     def test_when_two_disagree(self):
         self.start()
         self.add("people", 9, X)

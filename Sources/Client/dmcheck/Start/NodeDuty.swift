@@ -103,9 +103,7 @@ struct NodeDuty {
             self.shift = nil
             if hasEnded {
                 restUntil = now + Self.restSeconds
-                for service in shift.services {
-                    watch.noteFailure(in: service, because: "its volunteer keeps stopping; see its log")
-                }
+                watch.noteEnd(ofRunIn: shift.services)
             }
         }
 

@@ -5,8 +5,14 @@ import Values
 
 /// Keeps the ``Outages`` that the runs of a node's checker show.
 final class OutageWatch: Sendable {
+    private struct State {
+        var outages: Outages = Outages()
+        var lastAnswer: Double = -.infinity
+        var lastCause: String?
+    }
+
     private let start: ContinuousClock.Instant = .now
-    private let state: Mutex<(outages: Outages, lastAnswer: Double)> = Mutex((Outages(), -.infinity))
+    private let state: Mutex<State> = Mutex(State())
 
     /// Seconds since it was made.
     var now: Double { start.duration(to: .now) / .seconds(1) }
@@ -18,9 +24,21 @@ final class OutageWatch: Sendable {
         WatchedChecker(base: checker, platform: platform, watch: self)
     }
 
+    /// A volunteer that has ended by itself confirms nothing, also in the services that it has not tried.
+    func noteEnd(ofRunIn services: [ServiceName]) {
+        let cause: String = state.withLock { $0.lastCause.take() } ?? "its volunteer has stopped; see its log"
+        state.withLock { state in
+            for service in services { state.outages.noteFailure(in: service, because: cause, at: now) }
+        }
+    }
+
     /// A run that was cancelled says nothing about the platform.
-    func noteFailure(in service: ServiceName, because cause: String) {
-        if !Task.isCancelled { state.withLock { $0.outages.noteFailure(in: service, because: cause, at: now) } }
+    private func noteFailure(in service: ServiceName, because cause: String) {
+        guard !Task.isCancelled else { return }
+        state.withLock {
+            $0.outages.noteFailure(in: service, because: cause, at: now)
+            $0.lastCause = cause
+        }
     }
 
     /// - Parameters:

@@ -12,8 +12,8 @@ struct ReadyBuckets {
         var isolatedSince: Timestamp?
         var isFresh: Bool
         var needsID: Bool
-        /// When it was formed, if its users were given back before.
-        var returnedAt: Timestamp?
+        var returned: Int
+        var formed: Timestamp
     }
 
     private(set) var entries: [Entry] = []
@@ -45,7 +45,7 @@ struct ReadyBuckets {
         let entry = Entry(
             epoch: bucket.epoch.milliseconds, first: bucket.first, count: bucket.count, waiting: bucket.waiting,
             unproven: bucket.unproven, isolatedSince: bucket.isolatedSince, isFresh: bucket.isFresh,
-            needsID: bucket.needsID, returnedAt: bucket.returned > 0 ? bucket.formed : nil)
+            needsID: bucket.needsID, returned: bucket.returned, formed: bucket.formed)
         let place = place(entry.epoch, entry.first)
         if place < entries.count, entries[place].first == entry.first {
             entries[place] = entry

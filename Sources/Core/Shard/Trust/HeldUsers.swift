@@ -89,7 +89,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
             if let ending, context.version.includes(.endingWaits), let earlier = try reader.earlierWait(at: position) {
                 wait = earlier.resumed(
                     after: ending, hasResult: votes.last?.lease == ending.lease.id,
-                    isByRoot: crew.vouched.contains(ending.lease.client), at: context.now)
+                    by: root(ending.lease.client, in: crew), at: context.now)
             }
             positions[Group(voters: voters, wait: wait), default: []].append(position)
         }
@@ -175,14 +175,19 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
                 let priority = VouchedPriority(of: voters, for: order.client, in: crew)
             else { continue }
             // What one of them has given back goes to the other volunteers next, and keeps it from nothing else.
-            if let returned = entry.returnedAt, context.now < returned.adding(seconds: Limits.returnedSeconds) {
-                continue
-            }
+            let wait = HeldWait(entry)
+            let isKeptForOthers: Bool = context.now < entry.formed.adding(seconds: Limits.returnedSeconds)
+            if isKeptForOthers, wait.wasReturned(byOneLike: root(order.client, in: crew)) { continue }
             share.add(
                 largestOffer(of: entry, by: voters, in: crew, order), of: entry.first,
-                as: entry.returnedAt == nil ? priority : .rest)
+                as: wait.isReturned ? .rest : priority)
         }
         return share
+    }
+
+    private func root(_ client: ClientID, in crew: Crew) -> HeldWait.Root? {
+        guard crew.vouched.contains(client) else { return nil }
+        return trust.statuses.role(of: client).node == nil ? .other : .node
     }
 
     /// A newcomer's results go out in small parts, because most need no confirmation once it is trusted.

@@ -19,35 +19,47 @@ struct HeldWait: Hashable {
         }
     }
 
-    let since: Timestamp
-    let isReturned: Bool
-
-    init(since: Timestamp, isReturned: Bool = false) {
-        self.since = since
-        self.isReturned = isReturned
+    /// The kinds of vouched clients. The raw values are stored.
+    enum Root: Int {
+        case node = 1
+        case other = 2
     }
 
-    init(_ bucket: Bucket) { self.init(since: bucket.epoch, isReturned: bucket.returned > 0) }
+    let since: Timestamp
+    /// Who has given the users back last.
+    let returnedBy: Root?
+
+    var isReturned: Bool { returnedBy != nil }
+
+    init(since: Timestamp, returnedBy: Root? = nil) {
+        self.since = since
+        self.returnedBy = returnedBy
+    }
+
+    init(_ bucket: Bucket) { self.init(since: bucket.epoch, returnedBy: Root(rawValue: bucket.returned)) }
 
     init(_ entry: ReadyBuckets.Entry) {
-        self.init(since: Timestamp(milliseconds: entry.epoch), isReturned: entry.returnedAt != nil)
+        self.init(since: Timestamp(milliseconds: entry.epoch), returnedBy: Root(rawValue: entry.returned))
     }
 
     func seconds(until now: Timestamp) -> Int { Int(now.milliseconds - since.milliseconds) / 1000 }
+
+    /// Nodes tend to fail together. The operator's own volunteer is the remedy for that, and must not be held up by them.
+    func wasReturned(byOneLike root: Root?) -> Bool { isReturned && returnedBy == root }
 
     /// The wait after a lease. A further result begins a new one, unless the vouched have had their chance already.
     ///
     /// - Parameters:
     ///   - hasResult: whether the lease has reported on the user.
-    ///   - isByRoot: whether its client is vouched for.
-    func resumed(after ending: Interruption, hasResult: Bool, isByRoot: Bool, at now: Timestamp) -> HeldWait {
-        let isReturned: Bool = self.isReturned || isByRoot && ending.isGivenBack && !hasResult
-        let beginsAnew: Bool = ending.spansDowntime || hasResult && !isReturned
-        return HeldWait(since: beginsAnew ? now : since, isReturned: isReturned)
+    ///   - root: its client, if that is vouched for.
+    func resumed(after ending: Interruption, hasResult: Bool, by root: Root?, at now: Timestamp) -> HeldWait {
+        let returnedBy: Root? = (ending.isGivenBack && !hasResult ? root : nil) ?? self.returnedBy
+        let beginsAnew: Bool = ending.spansDowntime || hasResult && returnedBy == nil
+        return HeldWait(since: beginsAnew ? now : since, returnedBy: returnedBy)
     }
 
     func store(in bucket: inout Bucket) {
         bucket.epoch = since
-        bucket.returned = isReturned ? 1 : 0
+        bucket.returned = returnedBy?.rawValue ?? 0
     }
 }

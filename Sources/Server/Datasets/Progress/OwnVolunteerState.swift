@@ -21,6 +21,7 @@ enum OwnVolunteerState {
 extension DatasetAccess.Environment {
     func ownVolunteer(for record: DatasetRecord) -> OwnVolunteerState {
         guard hasOwnVolunteer else { return .absent }
+        guard blueskyWarning == nil else { return .overdue }
         let now: Timestamp = now()
         let recheck: Timestamp? = record.terms?.lastRecheck(at: now, by: clocks)
         let asked: [Timestamp] = record.questions.compactMap { record.terms?.asked($0) }

@@ -68,6 +68,17 @@ struct EndingWaitsTests {
         try job.shards.expectEqualReplicas { true }
     }
 
+    @Test("the operator's own volunteer gets at once what the node gives back")
+    func I30_givenBackToOperator() throws {
+        let job = try ConfirmedJob(accounts: 5, shards: 1)
+        let (friend, organiser) = (try job.invite(atWork: false), try job.invite(atWork: false))
+        try job.order(.vouch(organiser.id, .own), about: organiser)
+        try job.work(friend)
+        try job.report([], on: #require(try job.lease(job.node, onlyConfirms: true)), by: job.node)
+        try job.work(organiser)
+        #expect(try job.waiting() == 0)
+    }
+
     @Test("a confirmation that was leased while the node was off does not fail when it wakes")
     func I30_downtime() throws {
         let job = try ConfirmedJob(accounts: 5, shards: 1)
