@@ -15,7 +15,11 @@ const operator = readFileSync(`${folder}/data/operator.token`, "utf8").trim();
 
 async function call(method, path, body, token = operator) {
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
-  const answer = await fetchPatiently(`${base}/v1/${path}`, { method, headers, body: typeof body === "string" ? body : JSON.stringify(body) });
+  const answer = await fetchPatiently(`${base}/v1/${path}`, {
+    method,
+    headers,
+    body: typeof body === "string" ? body : JSON.stringify(body),
+  });
   assert.ok(answer.ok, `${method} ${path} answers ${answer.status}`);
   return answer.json();
 }
@@ -33,12 +37,20 @@ await call("PUT", "services/dmcheck", { distinctNetworks: false });
 await call("PUT", "datasets/people", "handle\nann\nbob\ncem\ndia");
 const { invite } = await call("POST", "invites", { uses: 2, expiresInSeconds: 600 });
 const secret = "s".repeat(43);
-for (const [id, screenName, verdict] of [["700000000000000001", "honest", "non_dm"], ["700000000000000002", "mistaken", "dm"]]) {
+for (const [id, screenName, verdict] of [
+  ["700000000000000001", "honest", "non_dm"],
+  ["700000000000000002", "mistaken", "dm"],
+]) {
   await call("PUT", `clients/${id}`, { screenName, secret, invite });
   const token = `${id}.${secret}`;
   for (let left = 4; left > 0; ) {
     const lease = await until("there is a lease", async () => (await call("POST", "leases", { service: "dmcheck" }, token)).leases[0]);
-    await call("POST", `leases/${lease.id}/results`, { results: lease.users.map(user => ({ screenName: user.screenName, verdict })) }, token);
+    await call(
+      "POST",
+      `leases/${lease.id}/results`,
+      { results: lease.users.map(user => ({ screenName: user.screenName, verdict })) },
+      token,
+    );
     left -= lease.users.length;
   }
 }
@@ -53,7 +65,11 @@ step("neither friend looks perfect, and all buttons are in sight");
 await tab.click('#waiting a[href$="#inviting"]');
 await tab.shows("#clients", /4 in dispute.*4 in dispute/s);
 await checkLayout(tab, "disputing-volunteers");
-assert.ok(await tab.evaluate("{ const { parentElement: frame } = document.querySelector('#clients table'); frame.scrollWidth <= frame.clientWidth }"));
+assert.ok(
+  await tab.evaluate(
+    "{ const { parentElement: frame } = document.querySelector('#clients table'); frame.scrollWidth <= frame.clientWidth }",
+  ),
+);
 assert.deepEqual(browser.errors, []);
 
 await browser.close();
