@@ -143,11 +143,8 @@ struct FolderFaultTests {
                 let names: [JSON] = (0..<10_000).map { ["screenName": .string("b\(batch)_\($0)")] }
                 _ = try await api.operate(.POST, "/v1/users", ["users": .array(names)])
             }
-            // Reading the snapshot to its end deletes it.
-            let snapshot = try await api.operate(.POST, "/v1/backup/shards/1").json
-            let end = try #require(snapshot["bytes"].int) - 1
-            let lastPiece = "/v1/backup/shards/1/\(snapshot["snapshot"].string ?? "")?offset=\(end)"
-            #expect(try await api.operate(.GET, lastPiece).status == 200)
+            // It is left unread. Otherwise its space could come free after the disk has been filled.
+            #expect(try await api.operate(.POST, "/v1/backup/shards/1").status == 201)
             let free = try FileManager.default.attributesOfFileSystem(forPath: disk.path)[.systemFreeSize] as? Int
             try Data(count: try #require(free) - 500_000).write(to: URL(filePath: disk.path + "/ballast"))
             let refusal = try await api.operate(.POST, "/v1/backup/shards/1")
