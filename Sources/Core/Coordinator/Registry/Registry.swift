@@ -193,9 +193,6 @@ package struct Registry: Hashable, Sendable {
             SafeDefaults.apply(to: &settings)
             for position in services.indices { SafeDefaults.apply(toExisting: &services[position]) }
         }
-        if brings(StateVersion.endingWaits), !isPlayground {
-            for position in services.indices { SafeDefaults.hastenTrust(in: &services[position]) }
-        }
         // From version 3 on, the shards learn of each version from their configuration.
         if newer > stateVersion, newer >= StateVersion.relationsAndTrust { changed(configuration: true) }
         stateVersion = newer

@@ -8,17 +8,6 @@ enum SafeDefaults {
     /// A list is far harder to guess than a verdict, and far dearer to read twice. So fewer lists earn trust.
     private static let listsForTrust: Int = 3
 
-    /// Where the node confirms. Among volunteers alone, so few would let more lies through.
-    private static let verdictsForTrust: Int = 50
-
-    /// From state version 17 on. An operator's own number stays.
-    static func hastenTrust(in service: inout Service) {
-        guard service.name == Question.dm.service(on: .bluesky),
-            service.settings.trustAfter == ServiceSettings().trustAfter
-        else { return }
-        service.settings.trustAfter = verdictsForTrust
-    }
-
     static func apply(to settings: inout ClusterSettings) { settings.enrollment = .invite }
 
     /// Volunteers may be at work for the service, so its checker stays.

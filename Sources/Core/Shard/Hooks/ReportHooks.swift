@@ -26,11 +26,7 @@ struct ReportHooks: UsesUsers, UsesLeases, UsesObservations, UsesChannels, UsesD
     func reportBegins(_ report: inout ReportInProgress) {
         report.observesAllNames = identities.isInUse
         report.order = leaseHooks.shownOrder(of: report.lease, count: report.bucket.count)
-        // Each report of a lease must come to the same draw.
-        let spotChecks: Set<Int>? = Pacing(of: report.service, stores: stores)?.spotChecks(
-            among: report.bucket.count, seed: leaseHooks.secretSeed(of: report.lease, purpose: [1]))
-        report.comparison = Comparison(
-            report.lease, for: report.service, spotChecks: spotChecks, context: context, trust: trust)
+        report.comparison = Comparison(report.lease, for: report.service, context: context, trust: trust)
         let othersNeedConfirmation: Bool = report.bucket.redundancy > 1 || report.comparison?.isSampled == true
         report.isFinal = othersNeedConfirmation && trust.statuses.isVouched(report.lease.client)
     }

@@ -139,7 +139,7 @@ extension ShardMachine {
             try home.take(event)
         case .trustChanged(let client, let status):
             let gained: [ServiceName] = try parts.trust.statuses.set(status, of: client)
-            try parts.acceptance.clearWaitingResults(of: client, in: gained, isFlawless: status.isFlawless)
+            if status.isFlawless { try parts.acceptance.clearWaitingResults(of: client, in: gained) }
             try home.take(event)
         case .graph(let event): try parts.graphWork.take(event, from: source)
         case .account(let event): try parts.accountWork.take(event, from: source)

@@ -105,9 +105,6 @@ final class ShardContext {
         return Int(SplitMix64.mix(state) % UInt64(limit))
     }
 
-    /// The entry's seed for a draw among the users of a bucket.
-    func seed(for bucket: TaskKey) -> UInt64 { UInt64(draw(bucket.number, below: .max)) }
-
     /// True for one log entry in `entries` on average. All replicas get the same result, and no client can predict or
     /// avoid it.
     func happens(oneIn entries: UInt64) -> Bool { choice.isMultiple(of: entries) }

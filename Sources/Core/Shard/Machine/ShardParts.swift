@@ -87,7 +87,6 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
 
     /// Does the work that follows every log entry.
     func finishEntry() throws {
-        try FollowUps(stores: stores).finishEntry()
         try OldLogWithdrawals(stores: stores).leasesEnded(graph.takeEndedLeases())
         try accountWork.finishEntry()
         for owner in graph.skipping { datasets.noteDoubt(about: owner.uid) }

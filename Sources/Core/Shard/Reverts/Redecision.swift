@@ -39,19 +39,6 @@ struct Redecision: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
         for (_, edit) in pass.edits.sorted(by: { $0.key < $1.key }) { try save(edit, pass) }
     }
 
-    /// Lets verdicts that rest on this lease alone wait for a second client after all.
-    func requireConfirmation(of users: [LeasedUser], in lease: Lease) throws {
-        var rows: [Int: ObservationRow] = [:]
-        for user in users {
-            rows[user.position] = user.observation?.row
-            rows[user.position]?.needsSecond = true
-        }
-        try observations.table.replace(rows, of: lease.first, by: lease.number)
-        var pass: Pass = Pass(lease: lease, service: tasks.service(of: lease.first), isUndo: false)
-        for user in users { try decide(user, &pass) }
-        for (_, edit) in pass.edits.sorted(by: { $0.key < $1.key }) { try save(edit, pass) }
-    }
-
     /// If the lease reported an account mismatch for the user, updates `possiblyRenamed` and returns `true`.
     private func updateRenamed(_ user: UserRow, within work: ClientWork, _ pass: Pass) throws -> Bool {
         guard user.possiblyRenamed || pass.isUndo else { return false }

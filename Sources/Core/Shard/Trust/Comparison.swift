@@ -16,19 +16,14 @@ final class Comparison {
     private let isSpared: Bool
     private let isQuarantined: Bool
     private let hasKnown: Bool
-    /// The positions of the lease that are repeated if its client is trusted; `nil` without ``Pacing``, where each row has its own draw.
-    private let spotChecks: Set<Int>?
-    private var contradicted: Set<LeaseID> = []
     private var evidence: [LeaseID: Evidence] = [:]
     /// Known answers that the client met as ordinary users of the list.
     private var shown: [(uid: Int64, task: TaskKey)] = []
 
     let isSampled: Bool
 
-    private var isPaced: Bool { spotChecks != nil }
-
     /// `nil` if there is nothing to compare, and the client's results count as usual.
-    init?(_ lease: Lease, for name: ServiceName, spotChecks: Set<Int>?, context: ShardContext, trust: TrustStore) {
+    init?(_ lease: Lease, for name: ServiceName, context: ShardContext, trust: TrustStore) {
         guard let service = context.service(name), trust.measuresClients(service) else { return nil }
         self.context = context
         self.trust = trust
@@ -40,7 +35,6 @@ final class Comparison {
         isSpared = crew.vouched.contains(lease.client) && context.version.includes(.safeDefaults)
         isQuarantined = trust.statuses.quarantined.contains(lease.client)
         hasKnown = trust.known.count(in: service.name) > 0
-        self.spotChecks = spotChecks
     }
 
     /// Stores in `row` what it needs to make a verdict, so that later changes of trust do not change the history.
@@ -51,12 +45,9 @@ final class Comparison {
         guard isSampled, !row.isFinal else { return }
         let position: Int = row.position
         var isDrawn: Bool {
-            guard !isSpared else { return false }
-            return spotChecks?.contains(position)
-                ?? (context.draw(position, below: ServiceSettings.wholeShare) < service.settings.spotCheckShare)
+            !isSpared && context.draw(position, below: ServiceSettings.wholeShare) < service.settings.spotCheckShare
         }
         row.needsSecond = !isTrusted || others.contains { counts($0) && !$0.row.isConditional } || isDrawn
-        row.awaitsTrust = isPaced && !isTrusted && others.isEmpty
         // Newcomers do not confirm each other. A trusted client's confirmation is drawn for a spot check like its other results.
         guard crew.hasRoot, root != .none, !isQuarantined,
             !isTrusted || !others.contains(where: { crew.trusted.contains($0.client) }) && isDrawn
@@ -81,9 +72,6 @@ final class Comparison {
         guard !own.row.isFinal else {
             for vote in earlier where vote.row.isConclusive && own.row.isConclusive {
                 note(vote.lease) { $0.withKnown.count(agrees: vote.row.agrees(with: own.row)) }
-                if isPaced, vote.differs(from: own), crew.trusted.contains(vote.client) {
-                    contradicted.insert(vote.lease)
-                }
             }
             return
         }
@@ -116,7 +104,6 @@ final class Comparison {
     func save(leases: LeasesTable, channels: Channels) throws {
         for (uid, task) in shown { try trust.known.show(uid, to: lease.client, as: task) }
         guard !evidence.isEmpty else { return }
-        trust.noteContradicted(contradicted)
         let independent = try trust.independentClients(in: service)
         for id in evidence.keys.sorted() {
             guard var found = evidence[id], let compared = try leases.find(id) else { continue }

@@ -57,14 +57,6 @@ final class Confirmations {
         voters[bucket] = found
     }
 
-    /// Nothing happens if the bucket is closed.
-    func makeSpotCheck(_ bucket: TaskKey) throws {
-        guard var changed = voters[bucket] else { return }
-        changed.isSpotCheck = true
-        try sql.run("UPDATE held_buckets SET voters = ? WHERE first = ?", changed.encoded(), bucket)
-        voters[bucket] = changed
-    }
-
     func bucketClosed(_ bucket: TaskKey) throws {
         guard voters.removeValue(forKey: bucket) != nil else { return }
         try sql.run("DELETE FROM held_buckets WHERE first = ?", bucket)

@@ -20,8 +20,6 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
     private struct Group: Hashable {
         let voters: Voters
         let wait: HeldWait
-        /// Whether their only voter has earned its trust during the lease, after it had reported them.
-        let isCleared: Bool
     }
 
     let stores: Stores
@@ -93,11 +91,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
                     after: ending, hasResult: votes.last?.lease == ending.lease.id,
                     by: root(ending.lease.client, in: crew), at: context.now)
             }
-            let isCleared: Bool =
-                votes.count == 1 && votes[0].row.awaitsTrust && votes[0].lease == ending?.lease.id
-                && crew.trusted.contains(votes[0].client)
-            if isCleared { voters.isSpotCheck = false }
-            positions[Group(voters: voters, wait: wait, isCleared: isCleared), default: []].append(position)
+            positions[Group(voters: voters, wait: wait), default: []].append(position)
         }
         // Fewer clients can confirm the users that are found only by their ids, so those are held apart.
         let nameless: Set<Int> = try Set(buckets.positionsThatNeedIDs(in: bucket))
@@ -110,7 +104,6 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
                 try builder.move(part, from: &bucket)
                 let first: TaskKey = try builder.finish().first
                 try trust.confirmations.add(group.voters, of: first)
-                if group.isCleared { try trust.setCleared(trust.cleared + [first]) }
                 try Acceptance(stores: stores).watch(first, with: group.voters, after: group.wait, crew)
             }
         }
@@ -157,7 +150,6 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
             order.client, network: order.network, crew: crew, settings: settings,
             isInCalmCrowd: isCrowded && trust.statuses.contested.isEmpty,
             sharesSpotChecks: service.schema == .users && context.version.includes(.safeDefaults))
-        let pacing: Pacing? = Pacing(of: service.name, stores: stores)
         var offers: [Offer] = []
         var room = limit
         for entry in entries {
@@ -168,11 +160,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
             let root: RootProspect = trust.prospect(of: wait, voters: voters.all.lazy.map(\.client), in: service.name)
             guard confirmer.mayConfirm(voters, after: seconds, root: root), !buckets.isBarred(order, from: entry)
             else { continue }
-            var count = min(largestOffer(of: entry, by: voters, in: crew, order), isCrowded ? portion : room, room)
-            if let pacing, root == .expected, voters.areOneNewcomer(in: crew) {
-                count = min(count, pacing.room(forHelpWith: entry, hasRoot: crew.hasRoot))
-            }
-            guard count > 0 else { continue }
+            let count = min(largestOffer(of: entry, by: voters, in: crew, order), isCrowded ? portion : room, room)
             let isDue = voters.isDisputed || !voters.includeAny(of: crew.trusted) || seconds >= Limits.spotCheckSeconds
             offers.append(Offer(bucket: entry.first, count: count, isDue: isDue))
             room -= count
@@ -206,14 +194,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
     private func largestOffer(of entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew, _ order: GrantOrder)
         -> Int
     {
-        guard voters.areOneNewcomer(in: crew), samplesNewcomers(in: order.service) else { return entry.waiting }
-        return min(
-            entry.waiting,
-            Pacing(of: order.service, stores: stores) == nil ? Limits.newcomerSample : Pacing.newcomerSample)
-    }
-
-    /// Whether only a sample of a newcomer's results is repeated.
-    func samplesNewcomers(in service: ServiceName) -> Bool {
-        Pacing(of: service, stores: stores) != nil || trust.statuses.samplesNewcomers(in: service)
+        let isSampled: Bool = voters.areOneNewcomer(in: crew) && trust.statuses.samplesNewcomers(in: order.service)
+        return isSampled ? min(entry.waiting, Limits.newcomerSample) : entry.waiting
     }
 }

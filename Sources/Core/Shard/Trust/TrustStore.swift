@@ -15,8 +15,6 @@ final class TrustStore {
     private(set) var due: [TaskKey]
     /// When to look for such buckets again; `nil` while time alone lets no result count.
     private(set) var nextSearch: Timestamp?
-    /// The leases of trusted clients in which the present log entry has found a difference.
-    private var contradicted: Set<LeaseID> = []
     private let context: ShardContext
     private let queues: TaskQueues
 
@@ -49,14 +47,6 @@ final class TrustStore {
     func setCleared(_ keys: [TaskKey]) throws {
         cleared = keys
         try context.store("cleared", keys.map(\.rawValue))
-    }
-
-    func noteContradicted(_ leases: Set<LeaseID>) { contradicted.formUnion(leases) }
-
-    func takeContradicted() -> [LeaseID] {
-        guard !contradicted.isEmpty else { return [] }
-        defer { contradicted = [] }
-        return contradicted.sorted()
     }
 
     func setDue(_ keys: [TaskKey]) throws {

@@ -6,7 +6,6 @@ import Values
 /// A list and its volunteers on real shards, with sampling on.
 final class Campaign {
     let shards: Shards
-    private(set) var service = ServiceName.dmcheck
     /// The clients that reported on each user, in order.
     private(set) var seen: [ScreenName: [ClientID]] = [:]
     private(set) var leases: [LeaseRecord] = []
@@ -22,20 +21,6 @@ final class Campaign {
         shards = try Shards(count, seed: seed, settings: settings, stateVersion: stateVersion)
     }
 
-    /// With the settings of a new cluster.
-    static func usual(on platform: Platform = .x, shards: Int = 16, seed: UInt64 = 1) throws -> Campaign {
-        var settings = ServiceSettings()
-        (settings.trust, settings.trustAfter) = (.sampled, platform == .bluesky ? 50 : 100)
-        let campaign = try Campaign(shards: shards, seed: seed) { $0 = settings }
-        let name = Question.dm.service(on: platform)
-        guard name != campaign.service else { return campaign }
-        campaign.service = name
-        try campaign.shards.configure(name) {
-            $0 = Service(name: name, schema: .verdict, platform: platform, state: .active, settings: settings)
-        }
-        return campaign
-    }
-
     func volunteers(_ numbers: ClosedRange<UInt64>) throws -> [Volunteer] {
         let volunteers = numbers.map(Volunteer.init)
         for volunteer in volunteers { try shards.register(volunteer) }
@@ -44,9 +29,9 @@ final class Campaign {
 
     @discardableResult
     func add(_ count: Int) throws -> [ScreenName] {
-        let names = (users..<users + count).map { service == .dmcheck ? "u\($0)" : "u\($0).example" }
+        let names = (users..<users + count).map { "u\($0)" }
         users += count
-        try shards.add(names, service: service)
+        try shards.add(names)
         return names.map(name)
     }
 
@@ -58,16 +43,15 @@ final class Campaign {
     }
 
     /// Asks for one lease, starting at a random shard.
-    func lease(_ volunteer: Volunteer, onlyConfirms: Bool = false, maxUsers: Int? = nil) throws -> LeaseRecord? {
+    func lease(_ volunteer: Volunteer, onlyConfirms: Bool = false) throws -> LeaseRecord? {
         let home = shards.home(of: volunteer.id)
-        var reservation = shards.reservation(volunteer, service: service)
+        var reservation = shards.reservation(volunteer)
         reservation.normalShards.shuffle(using: &shards.random)
         guard case .reserved(let answer) = try shards.apply(.reserve(reservation), to: home),
-            var ask = answer.slots.first
+            let ask = answer.slots.first
         else { return nil }
-        ask.allowance = min(ask.allowance, maxUsers ?? .max)
         return try shards.pursue(
-            ask, of: volunteer, service: service, home: home, isProven: answer.isProven, onlyConfirms: onlyConfirms)
+            ask, of: volunteer, service: .dmcheck, home: home, isProven: answer.isProven, onlyConfirms: onlyConfirms)
     }
 
     /// Vouches for a volunteer, which then asks for confirmations. From then on, the others wait for it.
@@ -115,7 +99,7 @@ final class Campaign {
     }
 
     func isTrusted(_ volunteer: Volunteer) throws -> Bool {
-        try record(volunteer)?.reliability?.trustedFor == [service]
+        try record(volunteer)?.reliability?.trustedFor == [.dmcheck]
     }
 
     func isQuarantined(_ volunteer: Volunteer) throws -> Bool { try record(volunteer)?.state == .quarantined }
@@ -125,19 +109,19 @@ final class Campaign {
         for id in shards.ids {
             if case .statistics(let part) = try shards.query(.statistics, of: id) { totals.add(part.trust) }
         }
-        return totals.services.first { $0.service == service }
+        return totals.services.first
     }
 
     func export() throws -> [ExportRow] {
         try shards.ids.flatMap { id in
-            let found = try shards.query(.export(service, Page(limit: .max)), of: id)
+            let found = try shards.query(.export(.dmcheck, Page(limit: .max)), of: id)
             return if case .export(let page) = found { page.items } else { [ExportRow]() }
         }
     }
 
     /// Whether exactly the added users are exported and counted, all done with the true verdict.
     func isAllTrue() throws -> Bool {
-        let (rows, counts) = (try export(), try shards.counts(service))
+        let (rows, counts) = (try export(), try shards.counts())
         return rows.count == users && rows.allSatisfy { $0.state == .done && $0.verdict == .dm } && counts.done == users
             && [counts.unmarked, counts.pending, counts.bucketed, counts.leased] == [0, 0, 0, 0]
     }

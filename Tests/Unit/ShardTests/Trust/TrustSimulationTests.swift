@@ -42,7 +42,10 @@ private struct TrustSimulation {
     init(_ scenario: Scenario, clients: Int, users: Int, shards: Int) throws {
         self.scenario = scenario
         self.users = users
-        campaign = try Campaign.usual(shards: shards)
+        campaign = try Campaign(shards: shards) {
+            $0 = ServiceSettings()
+            $0.trust = .sampled
+        }
         for _ in 0..<users / 5000 { try campaign.add(5000) }
         for (index, volunteer) in try campaign.volunteers(1...UInt64(clients)).enumerated() {
             let percent = index * 100 / clients
@@ -116,8 +119,7 @@ private struct TrustSimulation {
         let wrong = rows.filter { $0.verdict == .nonDM }
         let honestErrors = wrong.count { $0.clients.allSatisfy(honest.contains) }
         let counts = [
-            wrong.count - honestErrors, honestErrors,
-            lookUps - users - workers.count * campaign.shards.services[0].settings.trustAfter,
+            wrong.count - honestErrors, honestErrors, lookUps - users - workers.count * ServiceSettings().trustAfter,
         ]
         let shares = counts.map { Double($0) * 100 / Double(users) }
         let quarantined = try [Kind.honest, .liar, .faulty].map { kind in
