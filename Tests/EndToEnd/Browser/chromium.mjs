@@ -129,12 +129,9 @@ class Tab {
       await this.send("Input.dispatchMouseEvent", { type: "mouseMoved", ...middle });
       return (await this.evaluate(`${found}.contains(document.elementFromPoint(${middle.x}, ${middle.y}))`)) && middle;
     });
-    // All are sent at once. On a busy machine, a double click would otherwise be two single ones.
-    const events = [];
     for (let clickCount = 1; clickCount <= count; clickCount++) {
-      for (const type of ["mousePressed", "mouseReleased"]) events.push(this.send("Input.dispatchMouseEvent", { type, ...place, button: "left", clickCount }));
+      for (const type of ["mousePressed", "mouseReleased"]) await this.send("Input.dispatchMouseEvent", { type, ...place, button: "left", clickCount });
     }
-    await Promise.all(events);
   }
 
   async press(key, windowsVirtualKeyCode, text) {

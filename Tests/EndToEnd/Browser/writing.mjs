@@ -17,13 +17,15 @@ const table = async () => objects(await call("GET", `${dataset}/export?format=nd
 const contacted = async () => (await table()).filter(one => one.contactedAt).map(one => one.accountID);
 const block = (...urls) => tab.send("Network.setBlockedURLs", { urls });
 const download = selector => tab.evaluate(`fetch(document.querySelector('${selector}').href).then(answer => answer.text())`);
-const openProfiles = async () => (await browser.send("Target.getTargets")).targetInfos.filter(({ url }) => url.includes("bsky.app"));
+const targets = async () => (await browser.send("Target.getTargets")).targetInfos;
+const openProfiles = async () => (await targets()).filter(({ url }) => url.includes("bsky.app"));
 
 /** The browser resolves no name, so the profile's tab has only its address. */
 async function closeProfile(id) {
   const { targetId } = await until("the profile opens", async () => (await openProfiles()).find(({ url }) => url.endsWith(`/${id}`)));
   await browser.send("Target.closeTarget", { targetId });
-  await until("the profile has closed", async () => (await openProfiles()).every(open => open.targetId !== targetId));
+  // A tab that is closed while it loads has no address for a moment, and then has it again.
+  await until("the profile has closed", async () => (await targets()).every(open => open.targetId !== targetId));
   await tab.send("Page.bringToFront");
 }
 
