@@ -56,9 +56,9 @@ package enum Limits {
     /// A client counts as active for this long after it has registered or asked for a lease.
     package static let presenceSeconds: Int = 3600
     /// How many users of one dispute or spot check a vouched client gets: enough to detect a liar. While other clients
-    /// are active, it is also the size of its leases of new users.
+    /// are active, it is also the size of its leases of new users, unless one request to the platform takes more.
     package static let vouchedSample: Int = 20
-    /// The most results of one newcomer's lease that go into one other lease. With small parts, few are repeated beyond
+    /// The most lists of one newcomer's lease that go into one other lease. With small parts, few are repeated beyond
     /// those that its trust needs, and it soon has several partners.
     package static let newcomerSample: Int = 20
     /// After this time, a result counts as left waiting, even though a vouched client is expected to confirm it.

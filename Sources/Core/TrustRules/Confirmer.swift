@@ -38,8 +38,10 @@ package struct Voters: Hashable, Sendable, PackedRecord {
     package var all: [Voter]
     /// Whether they disagree, or several of their results are conditional.
     package var isDisputed: Bool
-    /// Whether one of them was trusted when it reported, while a vouched client was at work.
+    /// Whether the results wait although one of them is trusted. For lists, that needs a vouched client at work.
     package var isSpotCheck: Bool
+    /// Whether another client has taken a sample of this newcomer's results, and has not reported yet.
+    package var hasOpenSample: Bool = false
 
     package init(all: [Voter], isDisputed: Bool, isSpotCheck: Bool = false) {
         (self.all, self.isDisputed, self.isSpotCheck) = (all, isDisputed, isSpotCheck)
@@ -58,9 +60,11 @@ package struct Voters: Hashable, Sendable, PackedRecord {
     func areForRoot(in crew: Crew) -> Bool { (isDisputed || isSpotCheck) && !includeAny(of: crew.quarantined) }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(
+        var voters = try Self(
             all: coder.next(\.all), isDisputed: coder.next(\.isDisputed),
-            isSpotCheck: coder.trailing { $0.isSpotCheck ? true : nil } ?? false)
+            isSpotCheck: coder.trailing { $0.isSpotCheck || $0.hasOpenSample ? $0.isSpotCheck : nil } ?? false)
+        voters.hasOpenSample = try coder.trailing { $0.hasOpenSample ? true : nil } ?? false
+        return voters
     }
 }
 

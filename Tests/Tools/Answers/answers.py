@@ -41,6 +41,7 @@ GOAL_FOR_GROUP_REQUESTS = 1.15
 GOAL_FOR_SPOT_CHECKS = 1.3
 # In MB: how much the memory of equal runs differs.
 MEMORY_NOISE = 2
+CREWS, ACCOUNTS_EACH = (1, 4, 16, 64), 5000
 LATE, LOSS, PATIENCE = 10, 90, 600
 SERVICES = ("dmcheck-bluesky", "followings-bluesky")
 UNITS = {"d": 86400, "h": 3600, "min": 60, "s": 1}
@@ -402,6 +403,19 @@ def crew_of_four(name: str, each: int, has_lists: bool) -> Iterator[Figure]:
     yield f"{name}: time to that with trust=off", seconds / took, "times", GOAL_FOR_SPOT_CHECKS
 
 
+def speed_up(name: str) -> Iterator[Figure]:
+    """The verdicts a second of growing crews, compared with one volunteer's. The list grows with the crew."""
+    rates: dict[int, float] = {}
+    for size in CREWS:
+        with CrewJob(f"{name}-{size}", ACCOUNTS_EACH * size, False) as job:
+            job.set_up()
+            rates[size] = ACCOUNTS_EACH * size / job.work(job.invite(size))
+            job.sky.compare(job.folder / "answers.csv")
+            yield f"{job.name}: verdicts", rates[size], "a second", None
+            yield f"{job.name}: speed-up", rates[size] / rates[1], "times", None
+            yield from job.look_ups()
+
+
 JOBS = {
     "verdicts": lambda name: check(name, 5000, False),
     "sender": lambda name: check(name, 5000, False, has_sender=True),
@@ -414,6 +428,7 @@ JOBS = {
     "crew-4": lambda name: crew_of_four(name, 60, True),
     "verdicts-4": lambda name: crew_of_four(name, 5000, False),
     "crew-20": lambda name: crew(name, 20),
+    "speed-up": speed_up,
     "late-4": lambda name: crew(name, 4, late=3),
     "late-20": lambda name: crew(name, 20, late=19),
     "loss-4": lambda name: crew(name, 4, lost=1),

@@ -34,6 +34,24 @@ struct SafeDefaultsTests {
         #expect(try service("chats", in: &registry, verdicts).trust == .off)
     }
 
+    @Test(
+        "from state version 17 on, 50 verdicts earn trust, unless the operator has chosen a number",
+        arguments: [100, 300])
+    func N14_trustAfter(before: Int) throws {
+        var registry = try Registry.small(programs: [17, 17], inForce: 16)
+        let change = ServiceChange(
+            schema: .verdict, platform: .bluesky, settings: [.init(name: .trustAfter, value: before)])
+        #expect(try service("dmcheck-bluesky", in: &registry, change).trustAfter == before)
+        _ = try service("dmcheck", in: &registry, verdicts)
+
+        try registry.apply(.raiseStateVersion(17))
+        registry = try Registry(encoded: registry.encoded())
+        #expect(try service("dmcheck-bluesky", in: &registry, verdicts).trustAfter == (before == 100 ? 50 : 300))
+        #expect(try service("dmcheck", in: &registry, verdicts).trustAfter == 50)
+        #expect(try service("chats", in: &registry, verdicts).trustAfter == 50)
+        #expect(try service("fans", in: &registry, ServiceChange(schema: .users, settings: [])).trustAfter == 3)
+    }
+
     @Test("a new service has spot checks, and one of verdicts has its own checker, unless the operator says otherwise")
     func I28_newService() throws {
         var registry = try Registry.small(programs: [16], inForce: 16)

@@ -93,6 +93,7 @@ struct EncodingTests {
         for command in commands {
             let envelope = CommandEnvelope(
                 stamp: Timestamp(milliseconds: 1_700_000_000_123), seed: RandomSeed(rawValue: UInt128.max - 3),
+                spotCheckShares: [SpotCheckShare(service: .dmcheck, share: 10_000)],
                 command: command)
             #expect(try CommandEnvelope(encoded: envelope.encoded()) == envelope)
         }

@@ -14,12 +14,14 @@ struct Replica: Sendable {
         var body: Body
         var ticket: Ticket?
 
-        func encoded(at stamp: Timestamp, using random: inout some RandomNumberGenerator) -> [UInt8] {
+        func encoded(at stamp: Timestamp, with shares: [SpotCheckShare], using random: inout some RandomNumberGenerator)
+            -> [UInt8]
+        {
             switch body {
             case .shard(let command):
                 let seed = RandomSeed(
                     rawValue: UInt128(random.next() as UInt64) << 64 | UInt128(random.next() as UInt64))
-                return CommandEnvelope(stamp: stamp, seed: seed, command: command).encoded()
+                return CommandEnvelope(stamp: stamp, seed: seed, spotCheckShares: shares, command: command).encoded()
             case .registry(let command): return RegistryEntry(stamp: stamp, command: command).encoded()
             }
         }
@@ -120,13 +122,14 @@ struct Replica: Sendable {
     }
 
     /// Stamps the queued commands and gives them to Raft. Returns those that must go to another leader.
-    mutating func proposeGathered(using random: inout some RandomNumberGenerator, in agenda: inout Agenda) -> [Proposal]
-    {
+    mutating func proposeGathered(
+        with shares: [SpotCheckShare], using random: inout some RandomNumberGenerator, in agenda: inout Agenda
+    ) -> [Proposal] {
         // During a leadership transfer, proposals wait for the next leader.
         guard proposals.isDue, raft.transferee == nil else { return [] }
         var rejected: [Proposal] = []
         for proposal in proposals.takeDue() {
-            let bytes = proposal.encoded(at: agenda.now.wall, using: &random)
+            let bytes = proposal.encoded(at: agenda.now.wall, with: shares, using: &random)
             do throws(ProposalError) {
                 let index = try raft.propose(bytes, now: agenda.now.monotonic)
                 proposals.noteProposed(at: index, in: raft.term, for: proposal.ticket)

@@ -13,7 +13,8 @@ extension NodeState {
                 groups[key].withReplica { $0.beginFlush() }
                 updateLeaderState(of: key)
                 guard groups[key].isActive else { continue }
-                let rejected = groups[key].withReplica { $0.proposeGathered(using: &random, in: &agenda) }
+                let shares = groups[key].summary?.spotCheckShares ?? []
+                let rejected = groups[key].withReplica { $0.proposeGathered(with: shares, using: &random, in: &agenda) }
                 for proposal in rejected ?? [] { forward(proposal, at: key) }
                 let unasked = groups[key].withReplica { $0.requestReadIndex(in: &agenda) }
                 for question in unasked ?? [] { forward(question, at: key) }

@@ -193,6 +193,9 @@ package struct Registry: Hashable, Sendable {
             SafeDefaults.apply(to: &settings)
             for position in services.indices { SafeDefaults.apply(toExisting: &services[position]) }
         }
+        if brings(StateVersion.endingWaits), !isPlayground {
+            for position in services.indices { SafeDefaults.hastenTrust(in: &services[position]) }
+        }
         // From version 3 on, the shards learn of each version from their configuration.
         if newer > stateVersion, newer >= StateVersion.relationsAndTrust { changed(configuration: true) }
         stateVersion = newer
@@ -214,7 +217,10 @@ package struct Registry: Hashable, Sendable {
             ?? Service(
                 name: name, schema: change.schema ?? .verdict, platform: change.platform ?? .first, state: .active,
                 settings: ServiceSettings())
-        if old == nil, stateVersion >= StateVersion.safeDefaults, !isPlayground { SafeDefaults.apply(toNew: &service) }
+        if old == nil, !isPlayground {
+            if stateVersion >= StateVersion.safeDefaults { SafeDefaults.apply(toNew: &service) }
+            if stateVersion >= StateVersion.endingWaits { SafeDefaults.hastenTrust(in: &service) }
+        }
         for setting in change.settings { service.settings[setting.name] = setting.value }
         if let names = change.discoverFor { service.settings.discoverFor = names }
         if let direction = change.direction { service.settings.direction = direction }

@@ -8,6 +8,14 @@ enum SafeDefaults {
     /// A list is far harder to guess than a verdict, and far dearer to read twice. So fewer lists earn trust.
     private static let listsForTrust: Int = 3
 
+    private static let verdictsForTrust: Int = 50
+
+    /// From state version 17 on. Any other number than the initial one stays.
+    static func hastenTrust(in service: inout Service) {
+        guard service.schema == .verdict, service.settings.trustAfter == ServiceSettings().trustAfter else { return }
+        service.settings.trustAfter = verdictsForTrust
+    }
+
     static func apply(to settings: inout ClusterSettings) { settings.enrollment = .invite }
 
     /// Volunteers may be at work for the service, so its checker stays.

@@ -118,11 +118,16 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesDatasets, 
     func shownOrder(of lease: Lease, count: Int) -> [Int] {
         var order = Array(0..<count)
         guard context.service(tasks.service(of: lease.first)).map(trust.measuresClients) == true else { return order }
-        let seed = UInt64(truncatingIfNeeded: users.tombstones.shortHash(lease.id.bytes))
+        let seed: UInt64 = secretSeed(of: lease)
         for index in order.indices {
             order.swapAt(index, Int(SplitMix64.mix(seed &+ UInt64(index)) % UInt64(index + 1)))
         }
         return order
+    }
+
+    /// A number that no client can compute, also not from that for another purpose.
+    func secretSeed(of lease: Lease, purpose: [UInt8] = []) -> UInt64 {
+        UInt64(truncatingIfNeeded: users.tombstones.shortHash(lease.id.bytes + purpose))
     }
 
     /// Adds what lists and datasets ask of the holder.

@@ -26,7 +26,11 @@ struct ReportHooks: UsesUsers, UsesLeases, UsesObservations, UsesChannels, UsesD
     func reportBegins(_ report: inout ReportInProgress) {
         report.observesAllNames = identities.isInUse
         report.order = leaseHooks.shownOrder(of: report.lease, count: report.bucket.count)
-        report.comparison = Comparison(report.lease, for: report.service, context: context, trust: trust)
+        // Each report of a lease must come to the same draw.
+        let spotChecks: Set<Int>? = Pacing(of: report.service, stores: stores)?.spotChecks(
+            among: report.bucket.count, seed: leaseHooks.secretSeed(of: report.lease, purpose: [1]))
+        report.comparison = Comparison(
+            report.lease, for: report.service, spotChecks: spotChecks, context: context, trust: trust)
         let othersNeedConfirmation: Bool = report.bucket.redundancy > 1 || report.comparison?.isSampled == true
         report.isFinal = othersNeedConfirmation && trust.statuses.isVouched(report.lease.client)
     }
@@ -104,7 +108,7 @@ struct ReportHooks: UsesUsers, UsesLeases, UsesObservations, UsesChannels, UsesD
         if isOverruled { row.ignored = [report.lease.client] }
     }
 
-    /// A short list does not replace such a one, whoever has read it.
+    /// Whether a whole list differs from `row`. A short list never replaces that, not even a vouched client's.
     private func hasWholeList(_ votes: [Observation], unlike row: ObservationRow) -> Bool {
         context.version.includes(.endingWaits)
             && votes.contains {

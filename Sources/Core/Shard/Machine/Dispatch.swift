@@ -10,7 +10,7 @@ extension ShardMachine {
     package func apply(_ entry: CommandEnvelope) throws -> Outcome {
         try parts.noteSilence(until: entry.stamp)
         try parts.noteLeap(to: entry.stamp)
-        context.begin(stamp: entry.stamp, seed: entry.seed)
+        context.begin(stamp: entry.stamp, seed: entry.seed, spotCheckShares: entry.spotCheckShares)
         switch entry.command {
         case .configure(let configuration):
             let version = context.version.number
@@ -139,7 +139,7 @@ extension ShardMachine {
             try home.take(event)
         case .trustChanged(let client, let status):
             let gained: [ServiceName] = try parts.trust.statuses.set(status, of: client)
-            if status.isFlawless { try parts.acceptance.clearWaitingResults(of: client, in: gained) }
+            try parts.acceptance.clearWaitingResults(of: client, in: gained, isFlawless: status.isFlawless)
             try home.take(event)
         case .graph(let event): try parts.graphWork.take(event, from: source)
         case .account(let event): try parts.accountWork.take(event, from: source)

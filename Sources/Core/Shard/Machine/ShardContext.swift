@@ -22,6 +22,8 @@ final class ShardContext {
     var clocks: ClockHistory { configuration.clocks }
     /// The random seed of the current entry.
     private(set) var seed = RandomSeed(rawValue: 0)
+    /// The shares that the current entry lowers.
+    private(set) var spotCheckShares: [SpotCheckShare] = []
     private(set) var configuration = DomainConfiguration(version: 0, services: [], settings: ClusterSettings())
     /// The state version of `configuration`.
     private(set) var version: VersionInForce = VersionInForce(number: 1)
@@ -68,8 +70,8 @@ final class ShardContext {
     }
 
     /// Starts an entry.
-    func begin(stamp: Timestamp, seed: RandomSeed) {
-        self.seed = seed
+    func begin(stamp: Timestamp, seed: RandomSeed, spotCheckShares: [SpotCheckShare]) {
+        (self.seed, self.spotCheckShares) = (seed, spotCheckShares)
         if stamp > time {
             time = stamp
             timeChanged = true
@@ -104,6 +106,9 @@ final class ShardContext {
         let state = UInt64(seed.rawValue >> 64) &+ UInt64(truncatingIfNeeded: index) &* SplitMix64.gamma
         return Int(SplitMix64.mix(state) % UInt64(limit))
     }
+
+    /// The entry's seed for a draw among the users of a bucket.
+    func seed(for bucket: TaskKey) -> UInt64 { UInt64(draw(bucket.number, below: .max)) }
 
     /// True for one log entry in `entries` on average. All replicas get the same result, and no client can predict or
     /// avoid it.

@@ -135,7 +135,8 @@ package final class ShardMachine {
         ShardSummary(
             applied: appliedIndex, time: context.now, ready: parts.buckets.readiness, jobs: hasJobs,
             nextPurge: [try parts.nextPurge(), try home.nextPurge(), parts.datasets.catalog.nextExpiry]
-                .compactMap { $0 }.min(), discoveryDue: parts.batches.due)
+                .compactMap { $0 }.min(), discoveryDue: parts.batches.due,
+            spotCheckShares: parts.spotCheckPolicy.loweredShares)
     }
 
     /// Answers from the applied state, including changes not yet committed to the file. The state stays the same.

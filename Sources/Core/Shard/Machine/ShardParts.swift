@@ -31,9 +31,11 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
     var datasetPasses: DatasetPasses { DatasetPasses(stores: stores) }
     private var marking: DatasetMarking { DatasetMarking(stores: stores) }
     var acceptance: Acceptance { Acceptance(stores: stores) }
+    private var followUps: FollowUps { FollowUps(stores: stores) }
     private var discovery: Discovery { Discovery(stores: stores) }
 
     // Queries
+    var spotCheckPolicy: SpotCheckPolicy { SpotCheckPolicy(stores: stores) }
     var leaseReader: LeaseReader { LeaseReader(stores: stores) }
     var liveLeaseReader: LiveLeaseReader { LiveLeaseReader(stores: stores) }
     var userReader: UserReader { UserReader(stores: stores) }
@@ -51,7 +53,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
     /// Whether a durable job waits.
     var hasJobs: Bool {
         jobs.hasWork || graphWork.hasWork || revertJobs.hasWork || datasets.hasWork || accountWork.hasWork
-            || acceptance.hasWork || datasetPasses.hasWork
+            || acceptance.hasWork || followUps.hasWork || datasetPasses.hasWork
     }
 
     /// Takes over the registry's configuration, and starts the work that its changes cause.
@@ -87,6 +89,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
 
     /// Does the work that follows every log entry.
     func finishEntry() throws {
+        try followUps.finishEntry()
         try OldLogWithdrawals(stores: stores).leasesEnded(graph.takeEndedLeases())
         try accountWork.finishEntry()
         for owner in graph.skipping { datasets.noteDoubt(about: owner.uid) }

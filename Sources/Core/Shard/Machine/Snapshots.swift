@@ -133,7 +133,7 @@ extension ShardMachine {
 
     private func closeSlots(by machines: [ShardID: ShardMachine]) throws {
         try file.openTransaction()
-        context.begin(stamp: context.now, seed: RandomSeed(rawValue: 0))
+        context.begin(stamp: context.now, seed: RandomSeed(rawValue: 0), spotCheckShares: [])
         for slot in home.slots.living {
             guard let keeper = machines[slot.lease.shard] else { continue }
             let open = OpenWork.ClientSlot(client: slot.client, ask: slot.ask)

@@ -1,7 +1,7 @@
 import ShardMessages
 import Values
 
-/// Recomputes tasks and counters from the observations, after one lease's work was reverted or restored.
+/// Recomputes tasks and counters from the observations, after one lease's work was reverted, restored or put in doubt.
 ///
 /// A task that loses its verdict opens again in its old bucket. The other clients' observations are stored with that
 /// bucket, so they still count.
@@ -18,10 +18,14 @@ struct Redecision: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
 
     /// The work on one lease.
     private struct Pass {
+        enum Cause { case revert, undo, spotCheck }
+
         let lease: Lease
         let service: ServiceName
-        let isUndo: Bool
+        let cause: Cause
         var edits: [TaskKey: Edit] = [:]
+
+        var isUndo: Bool { cause == .undo }
     }
 
     let stores: Stores
@@ -31,11 +35,25 @@ struct Redecision: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     /// Stores the revert's mark, and recomputes the verdicts of `users`, which hold the state before it.
     func apply(_ mark: RevertMark, to lease: Lease, users: [LeasedUser]) throws {
         try observations.revertMarks.save(mark, of: lease)
-        var pass: Pass = Pass(lease: lease, service: tasks.service(of: lease.first), isUndo: mark.period.until != nil)
+        var pass: Pass = Pass(
+            lease: lease, service: tasks.service(of: lease.first), cause: mark.period.until == nil ? .revert : .undo)
         for user in users {
             let hasMismatch = try updateRenamed(user.user, within: mark.work, pass)
             if hasMismatch || mark.covers(user.position) { try decide(user, &pass) }
         }
+        for (_, edit) in pass.edits.sorted(by: { $0.key < $1.key }) { try save(edit, pass) }
+    }
+
+    /// Lets verdicts that rest on this lease alone wait for a second client after all.
+    func requireConfirmation(of users: [LeasedUser], in lease: Lease) throws {
+        var rows: [Int: ObservationRow] = [:]
+        for user in users {
+            rows[user.position] = user.observation?.row
+            rows[user.position]?.needsSecond = true
+        }
+        try observations.table.replace(rows, of: lease.first, by: lease.number)
+        var pass: Pass = Pass(lease: lease, service: tasks.service(of: lease.first), cause: .spotCheck)
+        for user in users { try decide(user, &pass) }
         for (_, edit) in pass.edits.sorted(by: { $0.key < $1.key }) { try save(edit, pass) }
     }
 
@@ -52,8 +70,8 @@ struct Redecision: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     private func decide(_ user: LeasedUser, _ pass: inout Pass) throws {
         let observed = try user.tasks.compactMap { $0.service == pass.service ? try observations.reloaded($0) : nil }
         let current = CurrentVerdict(observed, service: pass.service)
-        if !pass.isUndo { try datasets.profiles.erase(user.user.uid, from: pass.lease) }
-        if !pass.isUndo, datasets.hasPrivateData, context.schema(of: pass.service) == .verdict {
+        if pass.cause == .revert { try datasets.profiles.erase(user.user.uid, from: pass.lease) }
+        if pass.cause == .revert, datasets.hasPrivateData, context.schema(of: pass.service) == .verdict {
             try datasets.reach.eraseAnswers(of: user.user.uid, since: pass.lease.granted)
         }
         if datasets.asksForDetails { datasets.noteDoubt(about: user.user.uid) }
@@ -106,7 +124,7 @@ struct Redecision: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     private func save(_ edit: Edit, _ pass: Pass) throws {
         var bucket = edit.bucket
         if edit.isReopened { restart(&bucket, pass) }
-        if pass.isUndo || bucket.waiting > 0 { try exclude(edit.voters, from: bucket, pass) }
+        if pass.isUndo || pass.cause == .revert && bucket.waiting > 0 { try exclude(edit.voters, from: bucket, pass) }
         if queues[bucket.queue].role == .held, bucket.waiting > 0 { try release(&bucket, pass) }
         try buckets.save(&bucket)
     }

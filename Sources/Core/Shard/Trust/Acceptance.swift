@@ -9,8 +9,8 @@ import Values
 /// - When a client is vouched for, its results are accepted.
 /// - Newcomers that have agreed beside a vouched client confirm each other after all, once it has left or has failed at their users.
 /// - A vouched client's conditional result is accepted with its flag, if nobody else is at work or takes it in time.
-/// - When one of a small crew earns trust without a single wrong result, its waiting results are treated like its next ones: a random
-///   share stays for spot checks, and the rest is accepted. It could not know which of them would be compared.
+/// - When a client earns trust, its waiting results are treated like its next ones: a random share stays for spot checks, and the rest
+///   is accepted. It could not know which of them would be compared. Without ``Pacing``, that needs a small crew and no wrong result.
 /// - A trusted client's undisputed result is accepted when nobody has taken it for two lease durations and the client finds no
 ///   other work. At the latest it is after `maxWaitSeconds`, when the other users fail.
 struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesIdentities, UsesTrust {
@@ -91,11 +91,21 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     }
 
     /// Notes the results with which a client waits alone, so that the next steps accept them.
-    func clearWaitingResults(of client: ClientID, in services: [ServiceName]) throws {
-        let services: [ServiceName] = services.filter(trust.statuses.samplesNewcomers)
-        let held: [TaskKey] = queues.all.filter { $0.role == .held && services.contains($0.service) }
-            .flatMap { buckets.ready[$0.id]?.entries.map(\.first) ?? [] }
-        let own: [TaskKey] = held.filter { trust.confirmations.voters[$0]?.all.map(\.client) == [client] }
+    func clearWaitingResults(of client: ClientID, in services: [ServiceName], isFlawless: Bool) throws {
+        let services: [ServiceName] = services.filter {
+            Pacing(of: $0, stores: stores) != nil || isFlawless && trust.statuses.samplesNewcomers(in: $0)
+        }
+        var own: [TaskKey] = []
+        for queue in queues.all where queue.role == .held && services.contains(queue.service) {
+            // A client that regains its trust must still pass the spot checks from before.
+            let keepsSpotChecks: Bool = Pacing(of: queue.service, stores: stores) != nil
+            for entry in buckets.ready[queue.id]?.entries ?? [] {
+                guard let voters = trust.confirmations.voters[entry.first], voters.all.map(\.client) == [client] else {
+                    continue
+                }
+                if !(keepsSpotChecks && voters.isSpotCheck) { own.append(entry.first) }
+            }
+        }
         if !own.isEmpty { try trust.setCleared(trust.cleared + own) }
     }
 
@@ -116,13 +126,24 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
         var rows: Int = 0
         while rows < Limits.rowsPerEntry, let first = left.popFirst() {
             guard var bucket = try buckets.table.bucket(at: first) else { continue }
-            let share: Int = context.settings(tasks.service(of: first)).spotCheckShare
-            let notDrawn: [Int] = unconfirmedPositions(in: bucket).filter {
-                context.draw(first.number + $0, below: ServiceSettings.wholeShare) >= share
-            }
-            rows += try 1 + accept(notDrawn, in: &bucket, byTrust: true)
+            let service: ServiceName = tasks.service(of: first)
+            let pacing: Pacing? = Pacing(of: service, stores: stores)
+            rows += try 1 + accept(positionsNotDrawn(in: bucket, pacing), in: &bucket, byTrust: true)
+            if pacing != nil { try trust.confirmations.makeSpotCheck(first) }
         }
         try trust.setCleared(Array(left))
+    }
+
+    private func positionsNotDrawn(in bucket: Bucket, _ pacing: Pacing?) -> [Int] {
+        let waiting: [Int] = unconfirmedPositions(in: bucket)
+        guard
+            let drawn = pacing?.spotChecks(
+                among: waiting.count, sampled: bucket.count - waiting.count, seed: context.seed(for: bucket.first))
+        else {
+            let share: Int = context.settings(tasks.service(of: bucket.first)).spotCheckShare
+            return waiting.filter { context.draw(bucket.first.number + $0, below: ServiceSettings.wholeShare) >= share }
+        }
+        return waiting.indices.filter { !drawn.contains($0) }.map { waiting[$0] }
     }
 
     /// Reviews the next buckets of unconfirmed results, including those whose users have failed or were withdrawn.

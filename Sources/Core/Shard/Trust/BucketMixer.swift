@@ -45,10 +45,12 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
             let task: TaskKey = try builder.append(row.uid, row.answer.user, .known, previous: nil)
             try trust.known.show(row.uid, to: order.client, as: task)
         }
-        let isSampled: Bool = trust.statuses.samplesNewcomers(in: service.name)
+        let isSampled: Bool = held.samplesNewcomers(in: service.name)
+        let crew: Crew = trust.statuses.crew(of: service.name)
         for offer in offers where builder.bucket.count < size {
             if isSampled {
                 try builder.sample(offer.count, from: offer.bucket)
+                try held.noteTaken(from: offer.bucket, in: service, crew)
             } else {
                 try builder.take(offer.count, from: offer.bucket)
             }
@@ -89,21 +91,23 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
     }
 
     /// A limit on the new users in a lease; `nil` for a full lease. A shard's last users are leased about half at a
-    /// time, so that some remain to mix with their spot checks. A vouched client gets few, so that it soon returns for
+    /// time, down to ``Pacing/smallestLease``, so that some remain to mix with their spot checks. A vouched client gets few, so that it soon returns for
     /// spot checks.
     private func portion(of base: Bucket) -> Int? {
         guard base.isFresh, variesSizes else { return nil }
+        let smallest: Int = Pacing(of: service.name, stores: stores)?.smallestLease ?? 1
         guard !isVouched else {
             let crew: Crew = trust.statuses.crew(of: service.name)
             let roots: Int = crew.vouched.count - crew.away.count
-            return trust.statuses.workers(in: [service.name]) > roots ? Limits.vouchedSample : nil
+            return trust.statuses.workers(in: [service.name]) > roots ? max(smallest, Limits.vouchedSample) : nil
         }
         var left: Int = queues[queue].waiting
         for entry in buckets.ready[queue]?.entries ?? [] where entry.isFresh {
             left += entry.waiting
             guard left < 2 * size else { return nil }
         }
-        return max(1, left / 4 + context.draw(2, below: left / 2 + 1))
+        let half: Int = max(smallest, left / 4 + context.draw(2, below: left / 2 + 1))
+        return smallest > 1 && left - half < smallest ? left : half
     }
 
     /// The approximate size that the lease will have. The number of known answers is a share of this size.

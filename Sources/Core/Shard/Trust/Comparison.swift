@@ -16,14 +16,21 @@ final class Comparison {
     private let isSpared: Bool
     private let isQuarantined: Bool
     private let hasKnown: Bool
+    /// The positions of the lease that are repeated if its client is trusted; `nil` without ``Pacing``, where each row has its own draw.
+    private let spotChecks: Set<Int>?
+    private var contradicted: Set<LeaseID> = []
+    /// The clients whose results this report repeats.
+    private var repeated: Set<ClientID> = []
     private var evidence: [LeaseID: Evidence] = [:]
     /// Known answers that the client met as ordinary users of the list.
     private var shown: [(uid: Int64, task: TaskKey)] = []
 
     let isSampled: Bool
 
+    private var isPaced: Bool { spotChecks != nil }
+
     /// `nil` if there is nothing to compare, and the client's results count as usual.
-    init?(_ lease: Lease, for name: ServiceName, context: ShardContext, trust: TrustStore) {
+    init?(_ lease: Lease, for name: ServiceName, spotChecks: Set<Int>?, context: ShardContext, trust: TrustStore) {
         guard let service = context.service(name), trust.measuresClients(service) else { return nil }
         self.context = context
         self.trust = trust
@@ -35,19 +42,23 @@ final class Comparison {
         isSpared = crew.vouched.contains(lease.client) && context.version.includes(.safeDefaults)
         isQuarantined = trust.statuses.quarantined.contains(lease.client)
         hasKnown = trust.known.count(in: service.name) > 0
+        self.spotChecks = spotChecks
     }
 
     /// Stores in `row` what it needs to make a verdict, so that later changes of trust do not change the history.
     ///
-    /// The spot check is drawn here, when the client can no longer change its answer.
+    /// The client learns nothing of the draw while it can change its answer.
     func setTerms(of row: inout ObservationRow, after others: [Observation], root: RootProspect) {
         row.ignored = isQuarantined ? [lease.client] : others.compactMap { counts($0) ? nil : $0.client }
         guard isSampled, !row.isFinal else { return }
         let position: Int = row.position
         var isDrawn: Bool {
-            !isSpared && context.draw(position, below: ServiceSettings.wholeShare) < service.settings.spotCheckShare
+            guard !isSpared else { return false }
+            return spotChecks?.contains(position)
+                ?? (context.draw(position, below: ServiceSettings.wholeShare) < service.settings.spotCheckShare)
         }
         row.needsSecond = !isTrusted || others.contains { counts($0) && !$0.row.isConditional } || isDrawn
+        row.awaitsTrust = isPaced && !isTrusted && others.isEmpty
         // Newcomers do not confirm each other. A trusted client's confirmation is drawn for a spot check like its other results.
         guard crew.hasRoot, root != .none, !isQuarantined,
             !isTrusted || !others.contains(where: { crew.trusted.contains($0.client) }) && isDrawn
@@ -58,6 +69,7 @@ final class Comparison {
     /// Records how an observation compares with the earlier ones. An opting out that one of the two could not see is
     /// no evidence.
     func compare(_ own: Observation, with others: [Observation], decides: Bool) {
+        for vote in others { repeated.insert(vote.client) }
         let earlier = others.filter { isEvidence($0.row) && !$0.yields(to: own) && !own.yields(to: $0) }
         guard !earlier.isEmpty, isEvidence(own.row) else { return }
         let all = earlier + [own]
@@ -72,6 +84,7 @@ final class Comparison {
         guard !own.row.isFinal else {
             for vote in earlier where vote.row.isConclusive && own.row.isConclusive {
                 note(vote.lease) { $0.withKnown.count(agrees: vote.row.agrees(with: own.row)) }
+                noteIfContradicted(vote, by: own)
             }
             return
         }
@@ -81,12 +94,20 @@ final class Comparison {
             guard !crew.hasRoot || winners.contains(where: { $0 != vote.client && crew.trusted.contains($0) }) else {
                 continue
             }
+            noteIfContradicted(vote, by: own)
             let agrees = vote.row.agrees(with: own.row)
             note(vote.lease) {
                 $0.withVerdicts.count(agrees: agrees)
                 if !agrees, vote.row.isConclusive { $0.accusers.addAccusers(winners) }
             }
         }
+    }
+
+    private func noteIfContradicted(_ vote: Observation, by verdict: Observation) {
+        guard isPaced, vote.row.isConclusive, vote.differs(from: verdict), crew.trusted.contains(vote.client),
+            !crew.vouched.contains(vote.client)
+        else { return }
+        contradicted.insert(vote.lease)
     }
 
     /// Compares a row with its user's known answer, if there is one. Each answer measures a client once.
@@ -103,7 +124,9 @@ final class Comparison {
     /// Sends the evidence to the clients' home shards.
     func save(leases: LeasesTable, channels: Channels) throws {
         for (uid, task) in shown { try trust.known.show(uid, to: lease.client, as: task) }
+        for client in repeated.sorted() { try trust.confirmations.sampleReturned(of: client) }
         guard !evidence.isEmpty else { return }
+        try trust.setContradicted(trust.contradicted + contradicted.subtracting(trust.contradicted).sorted())
         let independent = try trust.independentClients(in: service)
         for id in evidence.keys.sorted() {
             guard var found = evidence[id], let compared = try leases.find(id) else { continue }

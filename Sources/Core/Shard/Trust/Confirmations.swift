@@ -16,11 +16,16 @@ final class Confirmations {
 
     /// By the first task of the held bucket.
     private(set) var voters: [TaskKey: Voters] = [:]
+    /// The held buckets with an open sample, by their newcomer.
+    private var sampled: [ClientID: Set<TaskKey>] = [:]
     private let sql: StatementCache
 
     init(_ sql: StatementCache) throws {
         self.sql = sql
         try sql.forEach("SELECT first, voters FROM held_buckets") { try voters[$0[0]] = $0.record(1) as Voters }
+        for (bucket, found) in voters where found.hasOpenSample {
+            for voter in found.all { sampled[voter.client, default: []].insert(bucket) }
+        }
     }
 
     func setNetwork(_ network: Source, of lease: Lease, in service: ServiceName) throws {
@@ -57,8 +62,34 @@ final class Confirmations {
         voters[bucket] = found
     }
 
+    func makeSpotCheck(_ bucket: TaskKey) throws { try update(bucket) { $0.isSpotCheck = true } }
+
+    func sampleTaken(from bucket: TaskKey) throws {
+        guard let client = voters[bucket]?.all.first?.client else { return }
+        try update(bucket) { $0.hasOpenSample = true }
+        sampled[client, default: []].insert(bucket)
+    }
+
+    /// Somebody has reported on results of this client.
+    func sampleReturned(of client: ClientID) throws {
+        for bucket in sampled.removeValue(forKey: client)?.sorted() ?? [] {
+            try update(bucket) { $0.hasOpenSample = false }
+        }
+    }
+
+    /// Nothing happens if the bucket is closed.
+    private func update(_ bucket: TaskKey, _ change: (inout Voters) -> Void) throws {
+        guard var changed = voters[bucket] else { return }
+        change(&changed)
+        try sql.run("UPDATE held_buckets SET voters = ? WHERE first = ?", changed.encoded(), bucket)
+        voters[bucket] = changed
+    }
+
     func bucketClosed(_ bucket: TaskKey) throws {
-        guard voters.removeValue(forKey: bucket) != nil else { return }
+        guard let closed = voters.removeValue(forKey: bucket) else { return }
+        for voter in closed.all where sampled[voter.client]?.remove(bucket) != nil {
+            if sampled[voter.client]?.isEmpty == true { sampled[voter.client] = nil }
+        }
         try sql.run("DELETE FROM held_buckets WHERE first = ?", bucket)
     }
 }

@@ -20,6 +20,8 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
     private struct Group: Hashable {
         let voters: Voters
         let wait: HeldWait
+        /// Whether their only voter has earned its trust during the lease, after it had reported them.
+        let isCleared: Bool
     }
 
     let stores: Stores
@@ -79,7 +81,8 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
                 },
                 isDisputed: isDoubted || compared.isDisputed)
             voters.isSpotCheck =
-                crew.hasRoot && counting.contains { !$0.row.isConditional && crew.trusted.contains($0.client) }
+                (crew.hasRoot || Pacing.applies(to: service, in: context))
+                && counting.contains { !$0.row.isConditional && crew.trusted.contains($0.client) }
             if bucket[position].isMismatched {
                 let uid = try buckets.bucketUsers(bucket).entries[position].uid
                 voters.all += try mismatches.current(of: uid).map { Voters.Voter(client: $0.client) }
@@ -91,7 +94,11 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
                     after: ending, hasResult: votes.last?.lease == ending.lease.id,
                     by: root(ending.lease.client, in: crew), at: context.now)
             }
-            positions[Group(voters: voters, wait: wait), default: []].append(position)
+            let isCleared: Bool =
+                votes.count == 1 && votes[0].row.awaitsTrust && votes[0].lease == ending?.lease.id
+                && crew.trusted.contains(votes[0].client)
+            if isCleared { voters.isSpotCheck = false }
+            positions[Group(voters: voters, wait: wait, isCleared: isCleared), default: []].append(position)
         }
         // Fewer clients can confirm the users that are found only by their ids, so those are held apart.
         let nameless: Set<Int> = try Set(buckets.positionsThatNeedIDs(in: bucket))
@@ -104,6 +111,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
                 try builder.move(part, from: &bucket)
                 let first: TaskKey = try builder.finish().first
                 try trust.confirmations.add(group.voters, of: first)
+                if group.isCleared { try trust.setCleared(trust.cleared + [first]) }
                 try Acceptance(stores: stores).watch(first, with: group.voters, after: group.wait, crew)
             }
         }
@@ -150,6 +158,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
             order.client, network: order.network, crew: crew, settings: settings,
             isInCalmCrowd: isCrowded && trust.statuses.contested.isEmpty,
             sharesSpotChecks: service.schema == .users && context.version.includes(.safeDefaults))
+        let pacing: Pacing? = Pacing(of: service.name, stores: stores)
         var offers: [Offer] = []
         var room = limit
         for entry in entries {
@@ -160,7 +169,11 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
             let root: RootProspect = trust.prospect(of: wait, voters: voters.all.lazy.map(\.client), in: service.name)
             guard confirmer.mayConfirm(voters, after: seconds, root: root), !buckets.isBarred(order, from: entry)
             else { continue }
-            let count = min(largestOffer(of: entry, by: voters, in: crew, order), isCrowded ? portion : room, room)
+            var count = min(largestOffer(of: entry, by: voters, in: crew, order), isCrowded ? portion : room, room)
+            if let pacing, root == .expected, voters.areOneNewcomer(in: crew) {
+                count = min(count, pacing.room(forHelpWith: entry, by: voters, hasRoot: crew.hasRoot))
+            }
+            guard count > 0 else { continue }
             let isDue = voters.isDisputed || !voters.includeAny(of: crew.trusted) || seconds >= Limits.spotCheckSeconds
             offers.append(Offer(bucket: entry.first, count: count, isDue: isDue))
             room -= count
@@ -194,7 +207,22 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
     private func largestOffer(of entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew, _ order: GrantOrder)
         -> Int
     {
-        let isSampled: Bool = voters.areOneNewcomer(in: crew) && trust.statuses.samplesNewcomers(in: order.service)
-        return isSampled ? min(entry.waiting, Limits.newcomerSample) : entry.waiting
+        guard voters.areOneNewcomer(in: crew), samplesNewcomers(in: order.service) else { return entry.waiting }
+        return min(
+            entry.waiting,
+            Pacing(of: order.service, stores: stores) == nil ? Limits.newcomerSample : Pacing.newcomerSample)
+    }
+
+    /// Notes that a grant has taken users from a held bucket.
+    func noteTaken(from bucket: TaskKey, in service: Service, _ crew: Crew) throws {
+        guard Pacing.applies(to: service, in: context),
+            trust.confirmations.voters[bucket]?.areOneNewcomer(in: crew) == true
+        else { return }
+        try trust.confirmations.sampleTaken(from: bucket)
+    }
+
+    /// Whether only a sample of a newcomer's results is repeated.
+    func samplesNewcomers(in service: ServiceName) -> Bool {
+        Pacing(of: service, stores: stores) != nil || trust.statuses.samplesNewcomers(in: service)
     }
 }

@@ -51,7 +51,7 @@ final class TrustStatuses {
         }
     }
 
-    /// Whether only a sample of a newcomer's results is repeated. In a crowd, all are: liars who wait for their trust spoil
+    /// Whether only a sample of a newcomer's results is repeated without ``Pacing``. In a crowd, all are: liars who wait for their trust spoil
     /// more there otherwise.
     func samplesNewcomers(in service: ServiceName) -> Bool {
         context.version.includes(.safeDefaults) && crewSize(in: [service]) < TrustLimits.countedCrew

@@ -15,6 +15,8 @@ final class TrustStore {
     private(set) var due: [TaskKey]
     /// When to look for such buckets again; `nil` while time alone lets no result count.
     private(set) var nextSearch: Timestamp?
+    /// The leases of trusted clients in which a difference was found, and which ``FollowUps`` has yet to go through.
+    private(set) var contradicted: [LeaseID]
     private let context: ShardContext
     private let queues: TaskQueues
 
@@ -27,6 +29,7 @@ final class TrustStore {
             try (context.load(name) as [Int64]? ?? []).map { try TaskKey(columnValue: $0).orMalformed() }
         }
         (reviews, cleared, due) = try (keys("reviews"), keys("cleared"), keys("due"))
+        contradicted = try context.load("contradicted") ?? []
         nextSearch = try (context.load("nextSearch") as [Timestamp]?)?.first
     }
 
@@ -47,6 +50,12 @@ final class TrustStore {
     func setCleared(_ keys: [TaskKey]) throws {
         cleared = keys
         try context.store("cleared", keys.map(\.rawValue))
+    }
+
+    func setContradicted(_ leases: [LeaseID]) throws {
+        guard leases != contradicted else { return }
+        contradicted = leases
+        try context.store("contradicted", leases)
     }
 
     func setDue(_ keys: [TaskKey]) throws {

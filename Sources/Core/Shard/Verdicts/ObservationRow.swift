@@ -20,6 +20,8 @@ struct ObservationRow: Equatable {
     var followsChecker: Bool
     /// Whether it makes no verdict alone, whatever the bucket's redundancy is.
     var needsSecond = false
+    /// Whether it needs a second only because its client was not trusted, and no spot check was drawn yet.
+    var awaitsTrust: Bool = false
     /// Whether it makes a verdict alone, whatever the redundancy is: its client is vouched for.
     var isFinal: Bool = false
     private var hasOwnName: Bool = false
@@ -112,6 +114,7 @@ extension ObservationRow {
         static let needsSecond: UInt8 = 0x10
         static let hasIgnored: UInt8 = 0x20
         static let hasFields: UInt8 = 0x40
+        static let awaitsTrust: UInt8 = 0x80
     }
 
     static func pack(_ rows: [Self], at time: Timestamp) -> [UInt8] {
@@ -167,6 +170,7 @@ extension ObservationRow {
             More.needsSecond.when(needsSecond) | More.isFinal.when(isFinal) | More.hasIgnored.when(hasIgnored)
             | More.hasFields.when(details.hasFields) | More.hasAccount.when(box.isPresent && account != nil)
             | More.hasOwnName.when(hasOwnName) | More.hasOtherName.when(box.isPresent && rare?.otherName != nil)
+            | More.awaitsTrust.when(awaitsTrust)
         var head = verdict.rawValue & Head.verdict | verdict.rawValue << 3 & Head.fourthVerdictBit
         head |= Head.followsChecker.when(followsChecker) | Head.hasTime.when(checkedAt != nil)
         head |= Head.hasNote.when(details.hasNote) | Head.hasMore.when(more != 0)
@@ -186,6 +190,7 @@ extension ObservationRow {
         verdict = try Verdict(rawValue: Self.verdictNumber(in: head)).orMalformed()
         followsChecker = head.has(Head.followsChecker)
         (needsSecond, isFinal) = (more.has(More.needsSecond), more.has(More.isFinal))
+        awaitsTrust = more.has(More.awaitsTrust)
         if more.has(More.hasIgnored) { ignored = try reader.take() }
         if more.has(More.hasAccount) {
             box = try .present(Rare(ignored: ignored, account: reader.take(AccountID.self)))

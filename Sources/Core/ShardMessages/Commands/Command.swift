@@ -14,11 +14,14 @@ package struct CommandEnvelope: Hashable, Sendable, NumberedRecord {
     package var stamp: Timestamp
     /// 128 random bits from which apply derives lease ids and choices.
     package var seed: RandomSeed
+    /// The shares that the proposer has lowered. Other services have that of their settings.
+    package var spotCheckShares: [SpotCheckShare]
     package var command: Command
 
-    package init(stamp: Timestamp, seed: RandomSeed, command: Command) {
+    package init(stamp: Timestamp, seed: RandomSeed, spotCheckShares: [SpotCheckShare] = [], command: Command) {
         self.stamp = stamp
         self.seed = seed
+        self.spotCheckShares = spotCheckShares
         self.command = command
     }
 
@@ -27,8 +30,11 @@ package struct CommandEnvelope: Hashable, Sendable, NumberedRecord {
         let stamp = try coder.field(2, \.stamp)
         let high = try coder.field(3) { LittleEndian(UInt64($0.seed.rawValue >> 64)) }.value
         let low = try coder.field(4) { LittleEndian(UInt64(truncatingIfNeeded: $0.seed.rawValue)) }.value
+        let shares = try coder.rows(5, \.spotCheckShares)
         let command = try coder.inline { CommandField($0.command) }.command
-        return Self(stamp: stamp, seed: RandomSeed(rawValue: UInt128(high) << 64 | UInt128(low)), command: command)
+        return Self(
+            stamp: stamp, seed: RandomSeed(rawValue: UInt128(high) << 64 | UInt128(low)), spotCheckShares: shares,
+            command: command)
     }
 }
 

@@ -18,6 +18,8 @@ package struct ShardSummary: Hashable, Sendable {
     package var nextPurge: Timestamp?
     /// When discovery should take up the lists that wait.
     package var discoveryDue: Timestamp?
+    /// What a leader puts into its next entries.
+    package var spotCheckShares: [SpotCheckShare]
 
     /// The grantable work of one service and lane.
     package struct Readiness: Hashable, Sendable, PackedRecord {
@@ -38,7 +40,7 @@ package struct ShardSummary: Hashable, Sendable {
 
     package init(
         applied: UInt64, time: Timestamp, ready: [Readiness], jobs: Bool, nextPurge: Timestamp?,
-        discoveryDue: Timestamp? = nil
+        discoveryDue: Timestamp? = nil, spotCheckShares: [SpotCheckShare] = []
     ) {
         self.applied = applied
         self.time = time
@@ -46,6 +48,7 @@ package struct ShardSummary: Hashable, Sendable {
         self.jobs = jobs
         self.nextPurge = nextPurge
         self.discoveryDue = discoveryDue
+        self.spotCheckShares = spotCheckShares
     }
 }
 

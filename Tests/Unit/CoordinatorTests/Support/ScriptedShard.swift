@@ -40,7 +40,7 @@ final class ScriptedShard: SimulatedShard {
     func summary() throws -> ShardSummary {
         ShardSummary(
             applied: appliedIndex, time: script.time, ready: script.ready[shard] ?? [], jobs: false,
-            nextPurge: script.nextPurge)
+            nextPurge: script.nextPurge, spotCheckShares: script.spotCheckShares)
     }
 
     func contents() throws -> [UInt8] { [] }
@@ -54,6 +54,7 @@ final class Script: SimulatedShardStore {
     var ready: [ShardID: [ShardSummary.Readiness]] = [:]
     /// The time of the next purge that every shard reports.
     var nextPurge: Timestamp?
+    var spotCheckShares: [SpotCheckShare] = []
     /// Consulted first; `nil` falls back to the default outcome.
     var onCommand: (Command, ShardID) -> Outcome? = { _, _ in nil }
     var onEmit: (Command, ShardID) -> Events = { _, _ in [] }

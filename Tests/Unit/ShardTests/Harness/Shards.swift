@@ -130,7 +130,9 @@ final class Shards {
 
     @discardableResult
     func apply(_ command: Command, to id: ShardID) throws -> Outcome {
-        let envelope = CommandEnvelope(stamp: now, seed: RandomSeed(rawValue: random.draw()), command: command)
+        let envelope = CommandEnvelope(
+            stamp: now, seed: RandomSeed(rawValue: random.draw()),
+            spotCheckShares: summaries[id]?.spotCheckShares ?? [], command: command)
         let bytes = envelope.encoded()
         logs[id, default: []].append(bytes)
         let batch = try machine(id).apply([(UInt64(logs[id]?.count ?? 0), 1, bytes)])

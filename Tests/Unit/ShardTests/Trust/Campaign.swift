@@ -6,6 +6,7 @@ import Values
 /// A list and its volunteers on real shards, with sampling on.
 final class Campaign {
     let shards: Shards
+    private(set) var service = ServiceName.dmcheck
     /// The clients that reported on each user, in order.
     private(set) var seen: [ScreenName: [ClientID]] = [:]
     private(set) var leases: [LeaseRecord] = []
@@ -21,6 +22,20 @@ final class Campaign {
         shards = try Shards(count, seed: seed, settings: settings, stateVersion: stateVersion)
     }
 
+    /// With the settings of a new cluster.
+    static func usual(on platform: Platform = .x, shards: Int = 16, seed: UInt64 = 1) throws -> Campaign {
+        var settings = ServiceSettings()
+        (settings.trust, settings.trustAfter) = (.sampled, 50)
+        let campaign = try Campaign(shards: shards, seed: seed) { $0 = settings }
+        let name = Question.dm.service(on: platform)
+        guard name != campaign.service else { return campaign }
+        campaign.service = name
+        try campaign.shards.configure(name) {
+            $0 = Service(name: name, schema: .verdict, platform: platform, state: .active, settings: settings)
+        }
+        return campaign
+    }
+
     func volunteers(_ numbers: ClosedRange<UInt64>) throws -> [Volunteer] {
         let volunteers = numbers.map(Volunteer.init)
         for volunteer in volunteers { try shards.register(volunteer) }
@@ -29,9 +44,9 @@ final class Campaign {
 
     @discardableResult
     func add(_ count: Int) throws -> [ScreenName] {
-        let names = (users..<users + count).map { "u\($0)" }
+        let names = (users..<users + count).map { service == .dmcheck ? "u\($0)" : "u\($0).example" }
         users += count
-        try shards.add(names)
+        try shards.add(names, service: service)
         return names.map(name)
     }
 
@@ -43,15 +58,16 @@ final class Campaign {
     }
 
     /// Asks for one lease, starting at a random shard.
-    func lease(_ volunteer: Volunteer, onlyConfirms: Bool = false) throws -> LeaseRecord? {
+    func lease(_ volunteer: Volunteer, onlyConfirms: Bool = false, maxUsers: Int? = nil) throws -> LeaseRecord? {
         let home = shards.home(of: volunteer.id)
-        var reservation = shards.reservation(volunteer)
+        var reservation = shards.reservation(volunteer, service: service)
         reservation.normalShards.shuffle(using: &shards.random)
         guard case .reserved(let answer) = try shards.apply(.reserve(reservation), to: home),
-            let ask = answer.slots.first
+            var ask = answer.slots.first
         else { return nil }
+        ask.allowance = min(ask.allowance, maxUsers ?? .max)
         return try shards.pursue(
-            ask, of: volunteer, service: .dmcheck, home: home, isProven: answer.isProven, onlyConfirms: onlyConfirms)
+            ask, of: volunteer, service: service, home: home, isProven: answer.isProven, onlyConfirms: onlyConfirms)
     }
 
     /// Vouches for a volunteer, which then asks for confirmations. From then on, the others wait for it.
@@ -99,7 +115,7 @@ final class Campaign {
     }
 
     func isTrusted(_ volunteer: Volunteer) throws -> Bool {
-        try record(volunteer)?.reliability?.trustedFor == [.dmcheck]
+        try record(volunteer)?.reliability?.trustedFor == [service]
     }
 
     func isQuarantined(_ volunteer: Volunteer) throws -> Bool { try record(volunteer)?.state == .quarantined }
@@ -109,19 +125,19 @@ final class Campaign {
         for id in shards.ids {
             if case .statistics(let part) = try shards.query(.statistics, of: id) { totals.add(part.trust) }
         }
-        return totals.services.first
+        return totals.services.first { $0.service == service }
     }
 
     func export() throws -> [ExportRow] {
         try shards.ids.flatMap { id in
-            let found = try shards.query(.export(.dmcheck, Page(limit: .max)), of: id)
+            let found = try shards.query(.export(service, Page(limit: .max)), of: id)
             return if case .export(let page) = found { page.items } else { [ExportRow]() }
         }
     }
 
     /// Whether exactly the added users are exported and counted, all done with the true verdict.
     func isAllTrue() throws -> Bool {
-        let (rows, counts) = (try export(), try shards.counts())
+        let (rows, counts) = (try export(), try shards.counts(service))
         return rows.count == users && rows.allSatisfy { $0.state == .done && $0.verdict == .dm } && counts.done == users
             && [counts.unmarked, counts.pending, counts.bucketed, counts.leased] == [0, 0, 0, 0]
     }

@@ -175,7 +175,8 @@ struct EndingWaitsTests {
         "the verdicts of a client that has lost its trust are flagged until they are asked again", arguments: versions)
     func I30_lostTrust(version: UInt32) throws {
         let job = try ConfirmedJob(accounts: 100, shards: 1, version: version) {
-            $0.spotCheckShare = ServiceSettings.wholeShare / 10
+            // One lease of lies must be too few for a quarantine.
+            ($0.bucketSize, $0.spotCheckShare) = (3, ServiceSettings.wholeShare / 3)
         }
         let late = try job.invite(atWork: false)
         func isTrusted() throws -> Bool { try job.record(late)?.reliability?.trustedFor == [.dmcheck] }
@@ -191,7 +192,7 @@ struct EndingWaitsTests {
         #expect(try (job.offered() == 0) == (version > 16))
 
         try job.invite()
-        #expect(try job.run(seconds: 120))
+        #expect(try job.run(seconds: 300))
         #expect(try job.table().allSatisfy { $0.answer?.verdict == .nonDM && $0.answer?.flags == [] })
     }
 

@@ -7,10 +7,7 @@ import Values
 struct NewcomerTests {
     /// With the settings and the shards of a new cluster.
     private func usualCampaign(users: Int, seed: UInt64 = 1) throws -> Campaign {
-        let campaign = try Campaign(shards: 16, seed: seed) {
-            $0 = ServiceSettings()
-            $0.trust = .sampled
-        }
+        let campaign = try Campaign.usual(seed: seed)
         try campaign.add(users)
         return campaign
     }
@@ -97,9 +94,10 @@ struct NewcomerTests {
         #expect(try office.finalVerdicts() == [.dm])
     }
 
-    @Test("after a single wrong result, all that a newcomer has reported before its trust is repeated")
-    func I28_flawedNewcomer() throws {
-        let campaign = try Campaign(shards: 1)
+    @Test(
+        "a single difference does not have all of a newcomer's results repeated", arguments: [16, StateVersion.newest])
+    func I28_flawedNewcomer(version: UInt32) throws {
+        let campaign = try Campaign(shards: 1, stateVersion: version)
         let crew = try campaign.volunteers(1...2)
         try campaign.add(1)
         try campaign.addRoot(crew[0])
@@ -111,7 +109,7 @@ struct NewcomerTests {
 
         #expect(try campaign.isAllTrue())
         #expect(try campaign.isTrusted(crew[1]))
-        #expect(lookUps(of: campaign) == 2 * 201)
+        #expect(version == 16 ? lookUps(of: campaign) == 2 * 201 : lookUps(of: campaign) <= 250)
     }
 
     @Test("a client that only confirms gets no new account, and nothing unless it is vouched for")

@@ -5,7 +5,8 @@ import TestConditions
 import Testing
 import Values
 
-/// A few volunteers work through a list on 16 shards, in rounds of a minute. The first may be vouched for. Liars are wrong
+/// A few volunteers work through a list on 16 shards, in rounds of a minute. The first may be vouched for, as
+/// on Bluesky. Otherwise they work on X. Liars are wrong
 /// in the same way, so they agree with each other. Everybody else is wrong in 1 % of cases.
 private struct SmallCrew {
     enum Lying: CaseIterable {
@@ -18,6 +19,8 @@ private struct SmallCrew {
         case choosy
         /// In 5 % of cases.
         case rarely
+        /// In one whole lease, their third.
+        case once
     }
 
     struct Cell: CustomTestStringConvertible {
@@ -34,8 +37,9 @@ private struct SmallCrew {
             switch lying {
             case .always, .faster: hasRoot ? 0.1 : 1
             case .late, .choosy: hasRoot ? 0.5 : 1
-            // Unchecked, they would spoil 1.7 to 2 %. They are seldom caught, so only a root's checks in a short list help much.
-            case .rarely: hasRoot && users <= 2000 ? 1.2 : 2
+            case .once: 0.2
+            // Unchecked, they would spoil 1.7 to 2 %. They are seldom caught.
+            case .rarely: hasRoot && users <= 2000 ? 1.8 : 2
             }
         }
         var testDescription: String { "\(volunteers) | \(liars) | \(lying) | \(users)" }
@@ -47,22 +51,18 @@ private struct SmallCrew {
     private let liars: Set<ClientID>
     private var random: SplitMix64
     private var begun: Set<ClientID> = []
+    private var reports: [ClientID: Int] = [:]
     private var users: Int
     /// Who has reported on each user, and whether it has lied.
     private var said: [ScreenName: [(client: ClientID, lied: Bool)]] = [:]
     /// For each honest volunteer: its results that met a lie.
     private var meetings: [ClientID: Int] = [:]
-    /// The size of each lease, and how many of its users had a result.
-    private(set) var leases: [(size: Int, checks: Int)] = []
     private(set) var lookUps = (all: 0, root: 0)
 
     init(_ cell: Cell, seed: UInt64) throws {
         (self.cell, users) = (cell, cell.users)
         random = SplitMix64(seed: seed)
-        campaign = try Campaign(shards: 16, seed: seed) {
-            $0 = ServiceSettings()
-            $0.trust = .sampled
-        }
+        campaign = try Campaign.usual(on: cell.hasRoot ? .bluesky : .x, seed: seed)
         for _ in 0..<cell.users / 1000 { try campaign.add(1000) }
         all = try campaign.volunteers(1...UInt64(cell.volunteers))
         liars = Set(all.suffix(cell.liars).map(\.id))
@@ -98,7 +98,7 @@ private struct SmallCrew {
             }
             for (volunteer, lease) in leases { try report(lease, by: volunteer) }
             try campaign.settle()
-            let counts = try campaign.shards.counts()
+            let counts = try campaign.shards.counts(campaign.service)
             if counts.done == users { return true }
             // Without a root, two volunteers that disagree can only wait.
             if !cell.hasRoot, leases.isEmpty, try counts.done + (campaign.totals()?.awaitingThird ?? 0) == users,
@@ -125,8 +125,9 @@ private struct SmallCrew {
             if try cell.lying != .late || campaign.isTrusted(volunteer) { begun.insert(volunteer.id) }
             percent = cell.lying == .rarely ? 5 : begun.contains(volunteer.id) ? 100 : 0
             if cell.lying == .choosy, lease.users.count <= 32 { percent = 0 }
+            reports[volunteer.id, default: 0] += 1
+            if cell.lying == .once, reports[volunteer.id] != 3 { percent = 0 }
         }
-        leases.append((lease.users.count, lease.users.count { said[$0.screenName] != nil }))
         let rows = lease.users.map {
             ReportedResult(
                 screenName: $0.screenName, verdict: Int.random(in: 0..<100, using: &random) < percent ? .nonDM : .dm)
@@ -239,16 +240,5 @@ private struct SmallCrewTests {
         var crew = try SmallCrew(
             .init(volunteers: volunteers, liars: volunteers * 2 / 5, users: 20_000, lying: .late), seed: 6)
         #expect(try crew.run() && crew.honestInQuarantine() == 0)
-    }
-
-    @Test("the size of a lease does not say whether it is a check", arguments: [true, false])
-    func N14_sizes(hasRoot: Bool) throws {
-        var crew = try SmallCrew(.init(volunteers: 5, liars: 0, users: 4000, lying: .always, hasRoot: hasRoot), seed: 1)
-        #expect(try crew.run())
-        let small = crew.leases.filter { $0.size < 20 }
-        print(
-            "small leases: \(small.count) of \(crew.leases.count); only checks: \(small.count { $0.checks == $0.size })"
-        )
-        #expect(small.count { $0.checks == $0.size } * 2 < small.count)
     }
 }

@@ -42,10 +42,7 @@ private struct TrustSimulation {
     init(_ scenario: Scenario, clients: Int, users: Int, shards: Int) throws {
         self.scenario = scenario
         self.users = users
-        campaign = try Campaign(shards: shards) {
-            $0 = ServiceSettings()
-            $0.trust = .sampled
-        }
+        campaign = try Campaign.usual(shards: shards)
         for _ in 0..<users / 5000 { try campaign.add(5000) }
         for (index, volunteer) in try campaign.volunteers(1...UInt64(clients)).enumerated() {
             let percent = index * 100 / clients
@@ -119,7 +116,8 @@ private struct TrustSimulation {
         let wrong = rows.filter { $0.verdict == .nonDM }
         let honestErrors = wrong.count { $0.clients.allSatisfy(honest.contains) }
         let counts = [
-            wrong.count - honestErrors, honestErrors, lookUps - users - workers.count * ServiceSettings().trustAfter,
+            wrong.count - honestErrors, honestErrors,
+            lookUps - users - workers.count * campaign.shards.services[0].settings.trustAfter,
         ]
         let shares = counts.map { Double($0) * 100 / Double(users) }
         let quarantined = try [Kind.honest, .liar, .faulty].map { kind in

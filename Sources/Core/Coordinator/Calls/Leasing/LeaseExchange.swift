@@ -128,7 +128,8 @@ struct LeaseExchange: Operation {
         search.beginAttempt(in: &node.leasing)
         poll.beginAttempt(inRound: node.leasing.workRound(of: order.service))
         budget.beginAttempt()
-        if !search.isEmpty, turn == .notAsked {
+        // The results of all others wait for the vouched, so a request for confirmations does not queue behind them.
+        if !search.isEmpty, turn == .notAsked, !order.onlyConfirms {
             phase = .paced
             guard node.leasing.takeTurn(toLease: leasesOfTurn, then(.turn)) else { return }
             turn = .notNeeded

@@ -1,0 +1,150 @@
+import ShardMessages
+import Testing
+import Values
+
+@testable import Shard
+
+@Suite("Spot checks keep the crew's pace")
+struct PacingTests {
+    private let campaign: Campaign
+    private let root: Volunteer
+    private let helper: Volunteer
+
+    /// The helper is a newcomer, and nothing waits.
+    init() throws {
+        campaign = try Campaign.usual(on: .bluesky, shards: 1)
+        let crew = try campaign.volunteers(1...2)
+        (root, helper) = (crew[0], crew[1])
+        try campaign.add(1)
+        try campaign.addRoot(root)
+        try campaign.work(root)
+    }
+
+    private func confirmAll() throws -> [ScreenName] {
+        let names = try campaign.work(root, onlyConfirms: true)
+        return try names.isEmpty ? [] : names + confirmAll()
+    }
+
+    private func earnTrust() throws {
+        try campaign.add(100)
+        try campaign.finish([helper])
+        _ = try confirmAll()
+        try #require(try campaign.isTrusted(helper) && campaign.isAllTrue())
+    }
+
+    private func waitingChecks() throws -> Int { try campaign.totals()?.awaitingSecond ?? 0 }
+
+    @Test(
+        "in a large crew, the share falls to a fifth while the vouched client is behind, and rises again",
+        arguments: [11, 12] as [UInt64])
+    func N14_share(crew: UInt64) throws {
+        try earnTrust()
+        for volunteer in try campaign.volunteers(3...crew) { try campaign.work(volunteer) }
+        try campaign.add(3000)
+        func checksOfNextLease() throws -> Int {
+            let before = try waitingChecks()
+            try #require(try campaign.work(helper).count == 180)
+            return try waitingChecks() - before
+        }
+        for _ in 0..<3 { #expect(try checksOfNextLease() == 9) }
+        for _ in 0..<5 { #expect(try (crew < 12 ? 9...9 : 1...2).contains(checksOfNextLease())) }
+        _ = try confirmAll()
+        #expect(try checksOfNextLease() == 9)
+        try campaign.shards.expectEqualReplicas { true }
+    }
+
+    /// The helper's next lease has 180 lies, and the vouched client repeats one of them.
+    private func findFirstLie() throws {
+        try earnTrust()
+        try campaign.add(1000)
+        try #require(try campaign.work(helper, saying: .nonDM).count == 180 && waitingChecks() == 9)
+        try confirmOne()
+    }
+
+    private func confirmOne() throws {
+        try campaign.shards.report(root, try #require(try campaign.lease(root, onlyConfirms: true, maxUsers: 1)))
+        try campaign.settle()
+    }
+
+    @Test("a difference draws ten more from its lease and a second one the rest, so one lease of lies is caught")
+    func N14_followUp() throws {
+        try findFirstLie()
+        #expect(try campaign.isTrusted(helper) && waitingChecks() == 8 + 10)
+        try confirmOne()
+        #expect(try waitingChecks() == 178)
+
+        try campaign.finish([root])
+        #expect(try !campaign.isTrusted(helper) && campaign.isAllTrue())
+        try campaign.shards.expectEqualReplicas { true }
+    }
+
+    @Test("further spot checks keep no account from the volunteer, as a revert would")
+    func N14_followUpIsNoRevert() throws {
+        try earnTrust()
+        let names = try campaign.add(20)
+        try campaign.work(helper, saying: .nonDM)
+        try confirmOne()
+        try #require(try waitingChecks() == 10)
+        let checks = try #require(try campaign.lease(root, onlyConfirms: true))
+        try campaign.shards.report(root, checks, .nonDM)
+        try campaign.settle()
+
+        try campaign.shards.apply(.recheck(names, Marking(service: campaign.service, lane: .normal)))
+        try campaign.settle()
+        #expect(try campaign.work(helper).count == 20)
+    }
+
+    @Test("a client that regains its trust must still pass the spot checks from before")
+    func N14_regainedTrust() throws {
+        try findFirstLie()
+        for trustedFor in [[], [campaign.service]] {
+            let status = TrustStatus(isQuarantined: false, trustedFor: trustedFor, allies: [])
+            try campaign.shards.machine(campaign.shards.ids[0]).channels
+                .emit(.trustChanged(client: helper.id, status), to: campaign.shards.ids[0])
+        }
+        try campaign.shards.apply(.jobStep)
+        try campaign.settle()
+        #expect(try waitingChecks() == 18)
+    }
+
+    @Test("a volunteer's sample of a newcomer's results must be reported before the next one goes out")
+    func N14_oneSampleAtATime() throws {
+        try earnTrust()
+        try campaign.add(40)
+        let newcomer = try campaign.volunteers(3...3)[0]
+        try #require(try campaign.work(newcomer).count == 40)
+        let sample = try #require(try campaign.lease(helper))
+        campaign.shards.advance(seconds: 30)
+        #expect(try sample.users.count == 4 && campaign.lease(helper) == nil)
+
+        try campaign.shards.report(helper, sample)
+        #expect(try campaign.lease(helper)?.users.count == 4)
+        try campaign.shards.expectEqualReplicas { true }
+    }
+
+    @Test("trust also accepts what a running lease has reported before it")
+    func N14_trustDuringLease() throws {
+        try campaign.add(1000)
+        try campaign.work(helper)
+        let lease = try #require(try campaign.lease(helper))
+        let names = lease.users.map(\.screenName.folded)
+        try campaign.shards.report(helper, lease, only: Array(names.prefix(100)))
+        _ = try confirmAll()
+        try #require(try campaign.isTrusted(helper))
+
+        try campaign.shards.report(helper, lease, only: Array(names.dropFirst(100)))
+        try campaign.settle()
+        #expect(try (5...14).contains(waitingChecks()))
+        try campaign.shards.expectEqualReplicas { true }
+    }
+
+    @Test("no lease at the end of a job is smaller than one request to the platform")
+    func N14_lastLeases() throws {
+        try earnTrust()
+        try campaign.add(350)
+        let before = campaign.leases.count
+        try campaign.finish([helper])
+        let sizes = campaign.leases.dropFirst(before).map(\.users.count)
+        #expect(sizes.reduce(0, +) == 350 && sizes.allSatisfy { $0 >= 25 }, "\(sizes)")
+    }
+}
