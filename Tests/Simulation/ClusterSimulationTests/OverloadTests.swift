@@ -79,6 +79,26 @@ struct OverloadTests {
         #expect(causes == ["n2": cause])
     }
 
+    @Test("a request for confirmations does not wait for its turn behind the crowd")
+    func I20_confirmationsFirst() throws {
+        let three = try ThreeNodes(seed: 1, shards: 1)
+        let (cluster, node) = (three.cluster, three.cluster.nodes[0])
+        let crowd = try Crowd(in: three, users: 40_000)
+        for slow in cluster.nodes { slow.applyingByte = Self.applyingByte }
+        crowd.grow(to: 200)
+        try cluster.run(for: .seconds(5))
+
+        func wait(onlyConfirms: Bool) throws -> Duration {
+            var order = LeaseOrder(service: .dmcheck, count: 1, waitSeconds: 0, key: nil)
+            order.onlyConfirms = onlyConfirms
+            let asked = cluster.time
+            _ = try three.answer(to: order.by(.client(ClientID(rawValue: 1), .simulated(1))), at: node)
+            return cluster.time - asked
+        }
+        let (confirming, ordinary) = (try wait(onlyConfirms: true), try wait(onlyConfirms: false))
+        #expect(confirming * 2 < ordinary)
+    }
+
     @Test("a shard with a full queue refuses a report before it is decoded")
     func I20_earlyRefusal() throws {
         let three = try ThreeNodes(seed: 1, shards: 1)

@@ -10,7 +10,7 @@ import Values
 /// - Newcomers that have agreed beside a vouched client confirm each other after all, once it has left or has failed at their users.
 /// - A vouched client's conditional result is accepted with its flag, if nobody else is at work or takes it in time.
 /// - When a client earns trust, its waiting results are treated like its next ones: a random share stays for spot checks, and the rest
-///   is accepted. It could not know which of them would be compared. Without ``Pacing``, that needs a small crew and no wrong result.
+///   is accepted. It could not know which of them would be compared. Without ``Pacing``, or among camps, that needs a small crew and no wrong result.
 /// - A trusted client's undisputed result is accepted when nobody has taken it for two lease durations and the client finds no
 ///   other work. At the latest it is after `maxWaitSeconds`, when the other users fail.
 struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesIdentities, UsesTrust {
@@ -93,7 +93,8 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     /// Notes the results with which a client waits alone, so that the next steps accept them.
     func clearWaitingResults(of client: ClientID, in services: [ServiceName], isFlawless: Bool) throws {
         let services: [ServiceName] = services.filter {
-            Pacing(of: $0, stores: stores) != nil || isFlawless && trust.statuses.samplesNewcomers(in: $0)
+            Pacing(of: $0, stores: stores)?.isAmongCamps(trust.statuses.crew(of: $0)) == false
+                || isFlawless && trust.statuses.samplesNewcomers(in: $0)
         }
         var own: [TaskKey] = []
         for queue in queues.all where queue.role == .held && services.contains(queue.service) {

@@ -32,6 +32,10 @@ struct Pacing: UsesTrust {
     /// The accounts of one request to the platform. A smaller lease costs its volunteer as much time.
     var smallestLease: Int { service.platform.definition.terms.usersPerRequest }
 
+    /// Whether two camps oppose each other, and no vouched client decides. Trust then comes and goes, and only many
+    /// comparisons show which camp is the larger.
+    func isAmongCamps(_ crew: Crew) -> Bool { !crew.hasRoot && !trust.statuses.contested.isEmpty }
+
     /// Which of a trusted client's results from one lease are repeated.
     ///
     /// Their number hardly varies, so that no lease slips through by luck. Nothing takes a lease's first check away.
@@ -64,12 +68,13 @@ struct Pacing: UsesTrust {
     /// No shard knows how many the newcomer's trust still needs, and an idle crew would repeat them all before the first
     /// comparison is counted. So they go out in small samples, one after the other. Those grow, in case the newcomer earns no
     /// trust. Results that have waited for a whole lease go out freely.
-    func room(forHelpWith entry: ReadyBuckets.Entry, by voters: Voters, hasRoot: Bool) -> Int {
+    func room(forHelpWith entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew) -> Int {
         let seconds: Int = HeldWait(entry).seconds(until: context.now)
-        guard seconds < min(service.settings.leaseSeconds, service.settings.maxWaitSeconds / 2) else {
+        guard seconds < min(service.settings.leaseSeconds, service.settings.maxWaitSeconds / 2), !isAmongCamps(crew)
+        else {
             return entry.waiting
         }
         guard !voters.hasOpenSample else { return 0 }
-        return max(hasRoot ? Self.sampleBesideRoot : Self.sampleAlone, (entry.count - entry.waiting) / 4)
+        return max(crew.hasRoot ? Self.sampleBesideRoot : Self.sampleAlone, (entry.count - entry.waiting) / 4)
     }
 }

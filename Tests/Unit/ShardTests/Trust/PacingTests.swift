@@ -1,8 +1,7 @@
+import HashRing
 import ShardMessages
 import Testing
 import Values
-
-@testable import Shard
 
 @Suite("Spot checks keep the crew's pace")
 struct PacingTests {
@@ -97,12 +96,10 @@ struct PacingTests {
     @Test("a client that regains its trust must still pass the spot checks from before")
     func N14_regainedTrust() throws {
         try findFirstLie()
-        for trustedFor in [[], [campaign.service]] {
-            let status = TrustStatus(isQuarantined: false, trustedFor: trustedFor, allies: [])
-            try campaign.shards.machine(campaign.shards.ids[0]).channels
-                .emit(.trustChanged(client: helper.id, status), to: campaign.shards.ids[0])
+        let events = [[], [campaign.service]].map {
+            OutboxEvent.trustChanged(client: helper.id, TrustStatus(isQuarantined: false, trustedFor: $0, allies: []))
         }
-        try campaign.shards.apply(.jobStep)
+        try campaign.shards.apply(.inbox(source: ShardID(index: 1), first: 1, events: events))
         try campaign.settle()
         #expect(try waitingChecks() == 18)
     }
@@ -136,6 +133,21 @@ struct PacingTests {
         try campaign.settle()
         #expect(try (5...14).contains(waitingChecks()))
         try campaign.shards.expectEqualReplicas { true }
+    }
+
+    /// Version 16 sorted only a few of them in each grant, so its preview kept promising work.
+    @Test("buckets that a revert has reopened promise no work to the client whose results they keep")
+    func I24_manyReopenedBuckets() throws {
+        let campaign = try Campaign(shards: 1) { $0.trustAfter = 1000 }
+        let pair = try campaign.volunteers(1...2)
+        try campaign.add(200)
+        try campaign.finish(pair)
+        try #require(try campaign.isAllTrue())
+        try campaign.shards.revert(pair[1])
+        try campaign.settle()
+
+        #expect(try campaign.totals()?.awaitingSecond == 200)
+        for _ in 0..<3 { #expect(try campaign.lease(pair[0]) == nil) }
     }
 
     @Test("no lease at the end of a job is smaller than one request to the platform")
