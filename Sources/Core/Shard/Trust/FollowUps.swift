@@ -6,6 +6,9 @@ import Values
 struct FollowUps: UsesLeases, UsesTasks, UsesTrust {
     /// Accounts change, so honest leases have single differences too. After a second one, the whole lease is repeated.
     private static let afterFirstDifference: Int = 10
+    /// A lease with more comparisons than this for each difference has shown enough. Otherwise the errors of those who
+    /// repeat a lease would have their own leases repeated, without end.
+    private static let enoughComparisons: Int = 40
 
     let stores: Stores
 
@@ -28,9 +31,11 @@ struct FollowUps: UsesLeases, UsesTasks, UsesTrust {
     private func draw(from lease: Lease) throws {
         let decided: [LeasedUser] = try WorkReader(stores: stores)
             .users(of: lease, in: ClientWork(client: lease.client)).filter(\.current.isOfLatestTask)
-        let differences: Int = decided.count {
-            $0.observation != nil && $0.observation?.row.verdict != $0.current.verdict
+        let compared: [LeasedUser] = decided.filter {
+            $0.observation != nil && $0.current.sources.map(\.lease) != [lease.id]
         }
+        let differences: Int = compared.count { $0.observation?.row.verdict != $0.current.verdict }
+        guard compared.count <= differences * Self.enoughComparisons else { return }
         let alone: [LeasedUser] = decided.filter { $0.current.sources.map(\.lease) == [lease.id] }
         let drawn: Set<Int> = Pacing.draw(
             differences > 1 ? alone.count : Self.afterFirstDifference, among: alone.count,

@@ -11,7 +11,9 @@ struct Pacing: UsesTrust {
     /// The most results of one newcomer's lease that go into one other lease: half of what its trust needs.
     static let newcomerSample: Int = 25
     /// The first samples that volunteers take, beside a vouched client and without one.
-    private static let sampleBesideRoot: Int = 4, sampleAlone: Int = 12
+    private static let sampleBesideRoot: Int = 3, sampleAlone: Int = 12
+    /// Without a vouched client, how long the samples stay small. A slow crew would otherwise take hours to earn trust.
+    private static let secondsAlone: Int = 60
 
     let service: Service
     let stores: Stores
@@ -67,14 +69,13 @@ struct Pacing: UsesTrust {
     ///
     /// No shard knows how many the newcomer's trust still needs, and an idle crew would repeat them all before the first
     /// comparison is counted. So they go out in small samples, one after the other. Those grow, in case the newcomer earns no
-    /// trust. Results that have waited for a whole lease go out freely.
+    /// trust. Results that have waited long go out freely.
     func room(forHelpWith entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew) -> Int {
-        let seconds: Int = HeldWait(entry).seconds(until: context.now)
-        guard seconds < min(service.settings.leaseSeconds, service.settings.maxWaitSeconds / 2), !isAmongCamps(crew)
-        else {
-            return entry.waiting
-        }
+        let patience: Int = crew.hasRoot ? service.settings.leaseSeconds : Self.secondsAlone
+        let hasWaited: Bool =
+            HeldWait(entry).seconds(until: context.now) >= min(patience, service.settings.maxWaitSeconds / 2)
+        guard !hasWaited, !isAmongCamps(crew) else { return entry.waiting }
         guard !voters.hasOpenSample else { return 0 }
-        return max(crew.hasRoot ? Self.sampleBesideRoot : Self.sampleAlone, (entry.count - entry.waiting) / 4)
+        return max(crew.hasRoot ? Self.sampleBesideRoot : Self.sampleAlone, (entry.count - entry.waiting) / 8)
     }
 }

@@ -50,7 +50,7 @@ struct NewcomerTests {
 
         #expect(try campaign.isAllTrue())
         let repeated = lookUps(of: campaign) - 2000
-        #expect((150...300).contains(repeated), "100 earn the trust, and 5 % of the others are drawn")
+        #expect((100...200).contains(repeated), "50 earn the trust, and up to 5 % of the others are drawn")
         try campaign.shards.expectEqualReplicas { false }
     }
 

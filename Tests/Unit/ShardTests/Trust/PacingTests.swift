@@ -77,6 +77,23 @@ struct PacingTests {
         try campaign.shards.expectEqualReplicas { true }
     }
 
+    @Test("a single difference among many comparisons of a lease draws nothing")
+    func N14_explainedDifference() throws {
+        try earnTrust()
+        let newcomer = try campaign.volunteers(3...3)[0]
+        try campaign.add(180)
+        try campaign.work(newcomer)
+        let checks = try (0..<3).map { _ in try #require(try campaign.lease(root, onlyConfirms: true)) }
+        for lease in checks.dropLast() { try campaign.shards.report(root, lease) }
+        try campaign.settle()
+        try #require(try campaign.isTrusted(newcomer))
+
+        let before = try waitingChecks()
+        try campaign.shards.report(root, checks[2], .nonDM, only: [checks[2].users[0].screenName.folded])
+        try campaign.settle()
+        #expect(try waitingChecks() == before)
+    }
+
     @Test("further spot checks keep no account from the volunteer, as a revert would")
     func N14_followUpIsNoRevert() throws {
         try earnTrust()
@@ -112,10 +129,10 @@ struct PacingTests {
         try #require(try campaign.work(newcomer).count == 40)
         let sample = try #require(try campaign.lease(helper))
         campaign.shards.advance(seconds: 30)
-        #expect(try sample.users.count == 4 && campaign.lease(helper) == nil)
+        #expect(try sample.users.count == 3 && campaign.lease(helper) == nil)
 
         try campaign.shards.report(helper, sample)
-        #expect(try campaign.lease(helper)?.users.count == 4)
+        #expect(try campaign.lease(helper)?.users.count == 3)
         try campaign.shards.expectEqualReplicas { true }
     }
 
