@@ -81,10 +81,10 @@ final class Comparison {
         if earlier.isDisputed { for vote in earlier { note(vote.lease) { $0.disputes -= 1 } } }
         if all.isDisputed, !decides { for vote in all { note(vote.lease) { $0.disputes += 1 } } }
         guard decides else { return }
+        noteIfContradicted(earlier[0], by: own)
         guard !own.row.isFinal else {
             for vote in earlier where vote.row.isConclusive && own.row.isConclusive {
                 note(vote.lease) { $0.withKnown.count(agrees: vote.row.agrees(with: own.row)) }
-                noteIfContradicted(vote, by: own)
             }
             return
         }
@@ -94,7 +94,6 @@ final class Comparison {
             guard !crew.hasRoot || winners.contains(where: { $0 != vote.client && crew.trusted.contains($0) }) else {
                 continue
             }
-            noteIfContradicted(vote, by: own)
             let agrees = vote.row.agrees(with: own.row)
             note(vote.lease) {
                 $0.withVerdicts.count(agrees: agrees)
@@ -103,8 +102,10 @@ final class Comparison {
         }
     }
 
+    /// Only for an account's first result. Otherwise the errors of those who repeat a lease would have their own repeated.
     private func noteIfContradicted(_ vote: Observation, by verdict: Observation) {
-        guard isPaced, vote.row.isConclusive, vote.differs(from: verdict), crew.trusted.contains(vote.client),
+        guard isPaced, vote.row.isConclusive, verdict.row.isConclusive, vote.differs(from: verdict),
+            crew.trusted.contains(vote.client),
             !crew.vouched.contains(vote.client)
         else { return }
         contradicted.insert(vote.lease)

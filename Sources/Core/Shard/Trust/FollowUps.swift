@@ -6,8 +6,7 @@ import Values
 struct FollowUps: UsesLeases, UsesTasks, UsesTrust {
     /// Accounts change, so honest leases have single differences too. After a second one, the whole lease is repeated.
     private static let afterFirstDifference: Int = 10
-    /// A lease with more comparisons than this for each difference has shown enough. Otherwise the errors of those who
-    /// repeat a lease would have their own leases repeated, without end.
+    /// A lease with more comparisons than this for each difference has shown enough.
     private static let enoughComparisons: Int = 40
 
     let stores: Stores

@@ -11,7 +11,7 @@ struct Pacing: UsesTrust {
     /// The most results of one newcomer's lease that go into one other lease: half of what its trust needs.
     static let newcomerSample: Int = 25
     /// The first samples that volunteers take, beside a vouched client and without one.
-    private static let sampleBesideRoot: Int = 3, sampleAlone: Int = 12
+    private static let sampleBesideRoot: Int = 3, sampleAlone: Int = 6
     /// Without a vouched client, how long the samples stay small. A slow crew would otherwise take hours to earn trust.
     private static let secondsAlone: Int = 60
 
