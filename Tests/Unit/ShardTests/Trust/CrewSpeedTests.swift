@@ -140,8 +140,7 @@ private struct CrewSpeedTests {
         print(
             "| \(job.testDescription) |",
             String(format: "%.1f s | %.2f | %.3f |", crew.seconds, crew.seconds / job.limit, lookUps))
-        // A changed account draws further checks.
-        #expect(lookUps <= 1.08 + 60 * volunteers / accounts + 2 * job.changed)
+        #expect(lookUps <= 1.08 + 60 * volunteers / accounts)
         // Each newcomer's sample costs the node two requests.
         #expect(job.accounts < 1_000_000 || crew.seconds <= 1.5 * job.limit)
         #expect(job.platform == .x || crew.seconds <= 1.4 * job.limit + 3 + 0.2 * volunteers / job.nodePace)

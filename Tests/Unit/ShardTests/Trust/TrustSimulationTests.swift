@@ -104,7 +104,7 @@ private struct TrustSimulation {
         /// Wrong verdicts that a liar or a faulty checker took part in.
         var wrong: Double
         var honestErrors: Double
-        /// Look-ups beyond one for each user and `trustAfter` for each client.
+        /// Look-ups beyond one for each user and 100 for each client.
         var extraLookUps: Double
         var honestQuarantined: Int
         var row: String
@@ -116,8 +116,7 @@ private struct TrustSimulation {
         let wrong = rows.filter { $0.verdict == .nonDM }
         let honestErrors = wrong.count { $0.clients.allSatisfy(honest.contains) }
         let counts = [
-            wrong.count - honestErrors, honestErrors,
-            lookUps - users - workers.count * campaign.shards.services[0].settings.trustAfter,
+            wrong.count - honestErrors, honestErrors, lookUps - users - workers.count * 100,
         ]
         let shares = counts.map { Double($0) * 100 / Double(users) }
         let quarantined = try [Kind.honest, .liar, .faulty].map { kind in
