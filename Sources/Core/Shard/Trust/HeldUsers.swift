@@ -171,7 +171,7 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
             else { continue }
             var count = min(largestOffer(of: entry, by: voters, in: crew, order), isCrowded ? portion : room, room)
             if let pacing, root == .expected, voters.areOneNewcomer(in: crew) {
-                count = min(count, pacing.room(forHelpWith: entry, by: voters, in: crew))
+                count = min(count, pacing.room(forHelpWith: entry, by: voters, in: crew, among: entries.count))
             }
             guard count > 0 else { continue }
             let isDue = voters.isDisputed || !voters.includeAny(of: crew.trusted) || seconds >= Limits.spotCheckSeconds

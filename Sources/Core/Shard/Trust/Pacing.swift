@@ -12,6 +12,8 @@ struct Pacing: UsesTrust {
     static let newcomerSample: Int = 25
     /// The first samples that volunteers take, beside a vouched client and without one.
     private static let sampleBesideRoot: Int = 3, sampleAlone: Int = 6
+    /// Each sample costs a shard as much as many rows. So they grow by one for this many waiting buckets, up to a limit.
+    private static let bucketsPerStep: Int = 8, sampleInCrowd: Int = 13
     /// Without a vouched client, how long the samples stay small. A slow crew would otherwise take hours to earn trust.
     private static let secondsAlone: Int = 60
 
@@ -70,12 +72,13 @@ struct Pacing: UsesTrust {
     /// No shard knows how many the newcomer's trust still needs, and an idle crew would repeat them all before the first
     /// comparison is counted. So they go out in small samples, one after the other. Those grow, in case the newcomer earns no
     /// trust. Results that have waited long go out freely.
-    func room(forHelpWith entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew) -> Int {
+    func room(forHelpWith entry: ReadyBuckets.Entry, by voters: Voters, in crew: Crew, among buckets: Int) -> Int {
         let patience: Int = crew.hasRoot ? service.settings.leaseSeconds : Self.secondsAlone
         let hasWaited: Bool =
             HeldWait(entry).seconds(until: context.now) >= min(patience, service.settings.maxWaitSeconds / 2)
         guard !hasWaited, !isAmongCamps(crew) else { return entry.waiting }
         guard !voters.hasOpenSample else { return 0 }
-        return max(crew.hasRoot ? Self.sampleBesideRoot : Self.sampleAlone, (entry.count - entry.waiting) / 8)
+        let first: Int = crew.hasRoot ? Self.sampleBesideRoot : Self.sampleAlone
+        return max(first, min(buckets / Self.bucketsPerStep, Self.sampleInCrowd), (entry.count - entry.waiting) / 8)
     }
 }

@@ -152,6 +152,20 @@ struct PacingTests {
         try campaign.shards.expectEqualReplicas { true }
     }
 
+    @Test("samples are larger where many newcomers wait", arguments: [(48, 6), (120, 13)])
+    func N14_samplesInCrowd(newcomers: Int, sample: Int) throws {
+        try earnTrust()
+        for newcomer in try campaign.volunteers(3...UInt64(newcomers + 2)) {
+            try campaign.add(20)
+            try campaign.shards.report(newcomer, try #require(try campaign.lease(newcomer, maxUsers: 20)))
+        }
+        let before = try waitingChecks()
+        let names = try #require(try campaign.lease(helper, maxUsers: 2 * sample)).users.map(\.screenName.folded)
+        // Each newcomer has reported 20 users with consecutive numbers.
+        let owners = Set(names.compactMap { Int($0.filter(\.isNumber)).map { ($0 - 101) / 20 } })
+        #expect(before == 20 * newcomers && names.count == 2 * sample && owners.count == 2)
+    }
+
     /// Version 16 sorted only a few of them in each grant, so its preview kept promising work.
     @Test("buckets that a revert has reopened promise no work to the client whose results they keep")
     func I24_manyReopenedBuckets() throws {
