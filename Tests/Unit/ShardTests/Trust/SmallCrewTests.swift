@@ -37,7 +37,7 @@ private struct SmallCrew {
             switch lying {
             case .always, .faster: hasRoot ? 0.1 : 1
             case .late, .choosy: hasRoot ? 0.5 : 1
-            case .once: 0.2
+            case .once: hasRoot ? 0.2 : 0.4
             // Unchecked, they would spoil 1.7 to 2 %. They are seldom caught.
             case .rarely: hasRoot && users <= 2000 ? 1.8 : 2
             }
