@@ -29,6 +29,8 @@ final class TrustStatuses {
     private var roles: [ClientID: ClientRole] = [:]
     private var everVouched: Set<ClientID> = []
     private var earned: [ServiceName: Set<ClientID>] = [:]
+    /// Each crew's trusted clients, until a status changes. In a crowd they are thousands.
+    private var relied: [ServiceName: (hasRoot: Bool, clients: Set<ClientID>)] = [:]
     private let context: ShardContext
     private let sql: StatementCache
 
@@ -74,9 +76,11 @@ final class TrustStatuses {
     func crew(of service: ServiceName) -> Crew {
         let roots: Set<ClientID> = Set(vouched.keys.filter(isVouched))
         let hasRoot: Bool = roots.contains { isPresent($0, in: service) }
-        let relied: Set<ClientID> = hasRoot ? earned[service] ?? [] : trusted(for: service)
+        if relied[service]?.hasRoot != hasRoot {
+            relied[service] = (hasRoot, (hasRoot ? earned[service] ?? [] : trusted(for: service)).union(roots))
+        }
         return Crew(
-            hasRoot: hasRoot, vouched: roots, trusted: relied.union(roots), quarantined: quarantined,
+            hasRoot: hasRoot, vouched: roots, trusted: relied[service]?.clients ?? [], quarantined: quarantined,
             away: roots.filter { roles[$0]?.node != nil && !isPresent($0, in: service) })
     }
 
@@ -118,6 +122,7 @@ final class TrustStatuses {
     }
 
     private func index(root status: RootStatus, of client: ClientID) {
+        relied = [:]
         if status.vouchedAt != nil { vouched[client] = status }
         roles[client] = status.storedRole?.value
         if status.wasVouched { everVouched.insert(client) } else { everVouched.remove(client) }
@@ -140,6 +145,7 @@ final class TrustStatuses {
     }
 
     private func index(_ status: TrustStatus, of client: ClientID) {
+        relied = [:]
         if status.isQuarantined { quarantined.insert(client) }
         for service in status.trustedFor { trusted[service, default: []].insert(client) }
     }

@@ -67,35 +67,28 @@ struct Quorum {
     }
 }
 
-/// Reads the observations of waiting tasks, including those made before a task was moved. Each bucket is read once.
+/// Reads the observations of a bucket's waiting tasks, including those made before a task was moved.
 ///
 /// It does not see later changes, so it serves a single report or grant.
 struct VoteReader {
-    private final class Contents {
-        let bucket: Bucket
-        let said: [Int: [Observation]]
-        /// Empty if no task has an earlier one.
-        let tasks: [Task]
-
-        init(_ bucket: Bucket, in store: ObservationStore) throws {
-            self.bucket = bucket
-            said = try store.readObservations(of: bucket.first) { bucket[$0].isWaiting || bucket[$0] == .moved }
-            tasks = bucket.hasEarlier ? try store.tasks.table.tasks(from: bucket.first, count: bucket.count) : []
-        }
-    }
-
     private let store: ObservationStore
-    private var read: [Contents]
+    private let said: [Int: [Observation]]
+    /// Empty if no task has an earlier one.
+    private let tasks: [Task]
+    /// Its own, and those that its tasks have come from. A lease of samples has a few tasks from each of many.
+    private var buckets: [Bucket]
 
     init(_ bucket: Bucket, in store: ObservationStore) throws {
         self.store = store
-        read = [try Contents(bucket, in: store)]
+        said = try store.readObservations(of: bucket.first) { bucket[$0].isWaiting || bucket[$0] == .moved }
+        tasks = bucket.hasEarlier ? try store.tasks.table.tasks(from: bucket.first, count: bucket.count) : []
+        buckets = [bucket]
     }
 
     /// Each client's latest observation of a position that is not reverted, and the user's last task that ended.
     mutating func votes(at position: Int) throws -> (votes: [Observation], ended: TaskKey?) {
-        var said = read[0].said[position] ?? []
-        var next = try store.tasks.task(before: read[0].tasks.isEmpty ? nil : read[0].tasks[position])
+        var said = said[position] ?? []
+        var next = try store.tasks.task(before: tasks.isEmpty ? nil : tasks[position])
         while let key = next, let moved = try moved(key) {
             said.insert(contentsOf: moved.said, at: 0)
             next = try store.tasks.task(before: moved.task)
@@ -105,25 +98,27 @@ struct VoteReader {
 
     /// The wait of a user that came here from a held bucket. Call it after ``votes(at:)``, which reads that bucket.
     func earlierWait(at position: Int) throws -> HeldWait? {
-        guard !read[0].tasks.isEmpty, let key = try store.tasks.task(before: read[0].tasks[position]),
+        guard !tasks.isEmpty, let key = try store.tasks.task(before: tasks[position]),
             store.tasks.queues[key.queue].role == .held
         else { return nil }
-        return read.last { $0.bucket.position(of: key) != nil }.map { HeldWait($0.bucket) }
+        return buckets.last { $0.position(of: key) != nil }.map { HeldWait($0) }
     }
 
     /// The observations of a task that was moved, and the task itself if it may have a predecessor; `nil` if it was not
     /// moved.
     private mutating func moved(_ key: TaskKey) throws -> (said: [Observation], task: Task?)? {
-        if let contents = read.last(where: { $0.bucket.position(of: key) != nil }) {
-            guard let position = contents.bucket.position(of: key), contents.bucket[position] == .moved else {
-                return nil
-            }
-            return (contents.said[position] ?? [], contents.tasks.isEmpty ? nil : contents.tasks[position])
+        if let bucket = buckets.last(where: { $0.position(of: key) != nil }) {
+            guard let position = bucket.position(of: key), bucket[position] == .moved else { return nil }
+            let isNeverLeased: Bool = store.tasks.queues[key.queue].role == .held
+            return try (
+                isNeverLeased ? [] : store.allObservations(of: bucket.first, at: position),
+                bucket.hasEarlier ? store.tasks.table.task(key) : nil
+            )
         }
         let status = try store.tasks.status(of: key)
         guard status.outcome == .moved else { return nil }
         guard let bucket = status.bucket?.bucket else { return ([], try store.tasks.table.task(key)) }
-        read.append(try Contents(bucket, in: store))
+        buckets.append(bucket)
         return try moved(key)
     }
 }
