@@ -35,6 +35,7 @@ struct NodeState: ClusterFacts, Sendable {
     var router: Router
     /// By shard.
     var duties: [ShardDuties]
+    var jobTurns: JobTurns
     var outboxes: Outboxes
     var discovery: DiscoverySchedule = DiscoverySchedule()
     var batches: HomeBatches
@@ -62,6 +63,7 @@ struct NodeState: ClusterFacts, Sendable {
         router = Router(shards: shards, seed: peerSeed)
         haveAppliersAdvanced = Array(repeating: false, count: identity.applierThreads)
         duties = shards.map(ShardDuties.init)
+        jobTurns = JobTurns(threads: identity.applierThreads)
         outboxes = Outboxes(shards: shards.count)
         batches = HomeBatches(shards: shards.count)
         sources = SourceCounts(shards: shards.count, placement: identity.placement)
@@ -213,8 +215,7 @@ struct NodeState: ClusterFacts, Sendable {
         switch result {
         case .registryRecovered: serve(.registry)
         case .shardRecovered(let shard, let work): resume(work, of: shard)
-        case .jobsStepped(let shard, let hasFailed):
-            duties[shard.index].endStepping(hasFailed: hasFailed, of: groups[shard], in: &agenda)
+        case .jobsStepped(let shard, let hasFailed): endJobStep(of: shard, hasFailed: hasFailed)
         case .discoveryRoundEnded(let hasProgressed): endDiscoveryRound(hasProgressed: hasProgressed)
         case .replicaRegistered(let key):
             groups[key].rebalancing.isAsking = false

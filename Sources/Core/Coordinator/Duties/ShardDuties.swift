@@ -9,8 +9,6 @@ struct ShardDuties: Sendable {
     private let shard: ShardID
     private var leases = LeaseClock()
     private var expiryTimer = EarliestTimer()
-    /// A durable job is being stepped.
-    private var isStepping = false
     private var awaitingJobs: [Ticket] = []
     /// Whether a ``JobCall`` has started a job since the shard last had none.
     private var hasAwaitedJob: Bool = false
@@ -39,22 +37,10 @@ struct ShardDuties: Sendable {
     }
 
     /// Starts the jobs and purges that the shard's summary calls for.
-    mutating func schedule(_ summary: ShardSummary?, in agenda: inout Agenda) {
+    mutating func schedule(_ summary: ShardSummary?, turns: inout JobTurns, in agenda: inout Agenda) {
         guard let summary else { return }
-        if !summary.jobs {
-            finishJobs(in: &agenda)
-        } else if !isStepping {
-            isStepping = true
-            agenda.start(JobDriving(shard: shard))
-        }
+        if summary.jobs { turns.enter(shard, in: &agenda) } else { finishJobs(in: &agenda) }
         if let due = summary.nextPurge { schedulePurge(due: due, in: &agenda) }
-    }
-
-    mutating func endStepping(hasFailed: Bool, of group: HostedGroup, in agenda: inout Agenda) {
-        isStepping = false
-        if hasFailed { return agenda.schedule(.job(shard), after: Limits.recoveryRetry) }
-        // A later entry of the same batch may have started a job.
-        if group.isEstablishedLeader { schedule(group.summary, in: &agenda) }
     }
 
     /// Completes the ticket when the shard's jobs have ended, here or at another leader.
@@ -92,18 +78,6 @@ struct ShardDuties: Sendable {
         // Nobody can work below the floor, so no waiting account may fail for that time.
         guard stateVersion >= StateVersion.oldestServed else { return schedulePurge(due: due, in: &agenda) }
         group.withReplica { $0.propose(.shard(.purge), ticket: nil, in: &agenda) }
-    }
-}
-
-/// Steps a shard's durable jobs until none is left.
-private struct JobDriving: Duty {
-    let shard: ShardID
-
-    func begin(in node: inout NodeContext) { node.propose(.jobStep, to: shard, thenResume) }
-
-    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
-        if case .outcome(.jobStep(more: true)) = reply { return begin(in: &node) }
-        node.end(with: .jobsStepped(shard, hasFailed: reply.loss != nil))
     }
 }
 

@@ -6,8 +6,14 @@ import Values
 
 extension NodeState {
     mutating func scheduleUpkeep(_ shard: ShardID) {
-        duties[shard.index].schedule(groups[shard].summary, in: &agenda)
+        duties[shard.index].schedule(groups[shard].summary, turns: &jobTurns, in: &agenda)
         if let summary = groups[shard].summary, leads(shard) { discovery.note(summary, in: &agenda) }
+    }
+
+    mutating func endJobStep(of shard: ShardID, hasFailed: Bool) {
+        jobTurns.leave(shard, in: &agenda)
+        if hasFailed { return agenda.schedule(.job(shard), after: Limits.recoveryRetry) }
+        if leads(shard) { duties[shard.index].schedule(groups[shard].summary, turns: &jobTurns, in: &agenda) }
     }
 
     /// Timers run on the monotonic clock. So after the wall clock was set forward, an idle shard would start its purges

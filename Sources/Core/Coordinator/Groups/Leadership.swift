@@ -62,6 +62,7 @@ extension NodeState {
     /// Clears the state that only the shard's leader keeps.
     private mutating func clearLeaderState(of shard: ShardID) {
         duties[shard.index] = ShardDuties(shard)
+        jobTurns.leave(shard, in: &agenda)
         outboxes.forget(source: shard, in: &agenda)
         readiness.forget(shard)
         copyingShards[shard] = nil

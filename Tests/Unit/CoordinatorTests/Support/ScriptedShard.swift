@@ -39,7 +39,8 @@ final class ScriptedShard: SimulatedShard {
 
     func summary() throws -> ShardSummary {
         ShardSummary(
-            applied: appliedIndex, time: script.time, ready: script.ready[shard] ?? [], jobs: false,
+            applied: appliedIndex, time: script.time, ready: script.ready[shard] ?? [],
+            jobs: script.jobSteps[shard] ?? 0 > 0,
             nextPurge: script.nextPurge, spotCheckShares: script.spotCheckShares)
     }
 
@@ -55,6 +56,8 @@ final class Script: SimulatedShardStore {
     /// The time of the next purge that every shard reports.
     var nextPurge: Timestamp?
     var spotCheckShares: [SpotCheckShare] = []
+    /// The steps that each shard's jobs still need.
+    var jobSteps: [ShardID: Int] = [:]
     /// Consulted first; `nil` falls back to the default outcome.
     var onCommand: (Command, ShardID) -> Outcome? = { _, _ in nil }
     var onEmit: (Command, ShardID) -> Events = { _, _ in [] }
@@ -73,6 +76,7 @@ final class Script: SimulatedShardStore {
 
     func take(_ command: Command, at shard: ShardID) -> (Outcome, Events) {
         commands.append((shard, command))
+        if case .jobStep = command { jobSteps[shard]? -= 1 }
         return (onCommand(command, shard) ?? usual(command), onEmit(command, shard))
     }
 
