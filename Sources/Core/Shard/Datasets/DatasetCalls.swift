@@ -31,7 +31,7 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
                     try marking.adoptNextRows(of: id, asking: questions, lane: lane)
                 case .recheck(let id, let moment, let row):
                     try marking.recheck(id, olderThan: moment, from: row)
-                case .erase(let id): try datasets.erase(id)
+                case .erase(let id): try DatasetErasure(stores: stores).progress(of: id)
                 case .change(let name, let change): try self.change(name, by: change)
                 case .storeKnown(let id, let rows, let uids):
                     try datasets.store(zip(rows, uids).map { $0.known(as: $1) }, in: id)
@@ -57,7 +57,7 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
 
     private func pass(through id: DatasetID, under terms: DatasetTerms) throws -> DatasetStep {
         passes.adopt(terms, of: id)
-        return try passes.step(of: id)
+        return try passes.progress(of: id)
     }
 
     func answer(_ query: DatasetQuery) throws -> QueryResult {

@@ -2,9 +2,9 @@ import Coding
 import ShardMessages
 import Values
 
-/// One pass over a dataset's rows in a shard. It creates the tasks that the terms require, and recounts every account.
+/// One pass over a dataset's accounts in a shard. It creates the tasks that the terms require, and recounts every account.
 struct DatasetPass: NumberedRecord {
-    /// The row at which to continue; `nil` when the pass has ended.
+    /// `nil` when the pass has ended. In old logs, it is the row at which to continue.
     var nextRow: Int? = 0
     /// The questions that the dataset asks for the first time.
     var newQuestions: [Question] = []
@@ -24,7 +24,7 @@ struct DatasetPass: NumberedRecord {
 
 /// Enforces the terms of a shard's datasets. New terms, a scheduled recheck or a changed limit start a ``DatasetPass``.
 /// That is a durable job, so it continues after a restart or an election.
-struct DatasetPasses: UsesDatasets {
+struct DatasetPasses: UsesUsers, UsesDatasets {
     let stores: Stores
 
     private var marking: DatasetMarking { DatasetMarking(stores: stores) }
@@ -60,6 +60,7 @@ struct DatasetPasses: UsesDatasets {
         for var part in datasets.wholeParts {
             if part.pass?.nextRow == nil { part.pass = DatasetPass(keepsFailures: true) }
             part.pass?.nextRow = 0
+            part.walk = nil
             datasets.save(part)
         }
     }
@@ -68,6 +69,7 @@ struct DatasetPasses: UsesDatasets {
         var part: DatasetPart = part
         let unfinished: [Question] = part.pass?.nextRow == nil ? [] : part.pass?.newQuestions ?? []
         part.pass = DatasetPass(newQuestions: unfinished + added)
+        part.walk = nil
         datasets.save(part)
     }
 
@@ -103,38 +105,52 @@ struct DatasetPasses: UsesDatasets {
     var hasWork: Bool { datasets.isInUse && datasets.wholeParts.contains { $0.pass?.nextRow != nil } }
 
     func step() throws {
-        guard let part = datasets.wholeParts.first(where: { $0.pass?.nextRow != nil }) else { return }
-        _ = try step(of: part.id)
+        if let part = datasets.wholeParts.first(where: { $0.pass?.nextRow != nil }) { try step(in: part) }
     }
 
-    /// Runs one step of a dataset's pass. The last step returns the counts of the whole pass.
-    func step(of id: DatasetID) throws -> DatasetStep {
-        guard var part = datasets.whole(id) else { throw CheckRefusal.unknownDataset }
-        var pass: DatasetPass = part.pass ?? DatasetPass(nextRow: nil)
-        if let first = pass.nextRow {
-            let (rows, next) = try datasets.tables.rows(of: id, from: first)
-            for var user in try marking.accounts(firstNamedIn: rows, of: id) {
-                guard !pass.keepsFailures else {
-                    datasets.noteChange(ofUser: user.uid)
-                    datasets.noteDoubt(about: user.uid)
-                    continue
-                }
-                try datasets.refresh(user.uid, in: part)
-                guard part.terms != nil else { continue }
-                let effect: DatasetMarking.Effect = try marking.ask(
-                    about: &user, for: part, firstTime: pass.newQuestions)
-                pass.requeued += effect == .requeued ? 1 : 0
-                pass.running += effect == .running ? 1 : 0
-            }
-            pass.nextRow = next
-            part.pass = pass
-            datasets.save(part)
-        }
-        var step = DatasetStep(next: pass.nextRow)
-        if pass.nextRow == nil {
-            step.requeued = pass.requeued
-            step.running = pass.running
-        }
+    /// How far a dataset's pass is. After its end, it has the counts of the whole pass.
+    func progress(of id: DatasetID) throws -> DatasetStep {
+        // In old logs, the caller drives the pass too.
+        if !context.version.includes(.endingWaits), let part = datasets.whole(id) { try step(in: part) }
+        guard let part = datasets.whole(id) else { throw CheckRefusal.unknownDataset }
+        guard part.pass?.nextRow == nil else { return DatasetStep(next: part.walk?.thousandths ?? 0) }
+        var step = DatasetStep()
+        (step.requeued, step.running) = (part.pass?.requeued ?? 0, part.pass?.running ?? 0)
         return step
+    }
+
+    private func step(in part: DatasetPart) throws {
+        var part: DatasetPart = part
+        guard var pass = part.pass, let row = pass.nextRow else { return }
+        let accounts: [UserRow]
+        (accounts, pass.nextRow) = try nextAccounts(of: &part, orFrom: row)
+        for var user in accounts {
+            guard !pass.keepsFailures else {
+                datasets.noteChange(ofUser: user.uid)
+                datasets.noteDoubt(about: user.uid)
+                continue
+            }
+            try datasets.refresh(user.uid, in: part)
+            guard part.terms != nil else { continue }
+            let effect: DatasetMarking.Effect = try marking.ask(about: &user, for: part, firstTime: pass.newQuestions)
+            pass.requeued += effect == .requeued ? 1 : 0
+            pass.running += effect == .running ? 1 : 0
+        }
+        part.pass = pass
+        datasets.save(part)
+    }
+
+    /// Old logs go in the order of the rows.
+    private func nextAccounts(of part: inout DatasetPart, orFrom row: Int) throws -> ([UserRow], nextRow: Int?) {
+        let id: DatasetID = part.id
+        guard context.version.includes(.endingWaits) else {
+            let (rows, next) = try datasets.tables.rows(of: id, from: row)
+            return (try marking.accounts(firstNamedIn: rows, of: id), next)
+        }
+        part.walk = part.walk ?? AccountWalk(expecting: part.progress.rows)
+        let uids: [Int64] = try AccountWalk.step(&part.walk, before: users.nextUID) {
+            try datasets.tables.accounts(in: id, among: $0)
+        }
+        return (try uids.compactMap(users.find(uid:)), part.walk == nil ? nil : 0)
     }
 }

@@ -47,6 +47,8 @@ struct DatasetPart: NumberedRecord {
     var addedRows: Int = 0
     /// Whether ``FiledContacts`` may have rows for it.
     var hasFiledContacts: Bool = false
+    /// That of the pass or the erasure that is under way, from state version 17 on.
+    var walk: AccountWalk?
 
     var isDropped: Bool { state == .erasing || state == .erased }
 
@@ -61,7 +63,8 @@ struct DatasetPart: NumberedRecord {
             pass: coder.field(11, \.pass), detailsSince: coder.field(12, \.detailsSince),
             hasPrivateData: coder.field(13, \.hasPrivateData), groupReadAt: coder.field(14, \.groupReadAt),
             privateWorkAt: coder.field(15, \.privateWorkAt), catalogLeases: coder.rows(16, \.catalogLeases),
-            addedRows: coder.field(17, \.addedRows), hasFiledContacts: coder.field(18, \.hasFiledContacts))
+            addedRows: coder.field(17, \.addedRows), hasFiledContacts: coder.field(18, \.hasFiledContacts),
+            walk: coder.field(19, \.walk))
     }
 }
 
@@ -221,6 +224,23 @@ struct DatasetTables {
         if let uid { try removeMember(uid, row: number, of: id) }
     }
 
+    /// Deletes the dataset's first rows, as many as one step may. Returns whether any is left.
+    func deleteSomeRows(of id: DatasetID) throws -> Bool {
+        var (rows, bytes): (Int, Int) = (0, 0)
+        let (first, last): (Int, Int) = (Self.key(id, 0), Self.key(id, .max))
+        let kept: Int? = try sql.scan(
+            "SELECT key, length(cells) FROM dataset_rows WHERE key BETWEEN ? AND ? ORDER BY key", first, last
+        ) { row in
+            guard rows < 4 * Limits.rowsPerEntry, bytes < 4 * Limits.datasetBytesPerStep else { return try row[0] }
+            rows += 1
+            bytes += try row.count(1)
+            return nil
+        }
+        try sql.run("DELETE FROM dataset_rows WHERE key >= ? AND key < ?", first, kept ?? last + 1)
+        try sql.run("DELETE FROM filed_contacts WHERE key >= ? AND key < ?", first, kept ?? last + 1)
+        return kept != nil
+    }
+
     func rowUser(_ number: Int, of id: DatasetID) throws -> RowUser? {
         try sql.first("SELECT user FROM dataset_rows WHERE key = ?", Self.key(id, number)) { try $0.record(0) }
     }
@@ -257,6 +277,20 @@ struct DatasetTables {
         try sql.run("DELETE FROM dataset_members WHERE uid = ? AND key = ?", uid, Self.key(id, row))
     }
 
+    func removeMembers(_ uids: ClosedRange<Int64>, of id: DatasetID) throws {
+        try sql.run(
+            "DELETE FROM dataset_members WHERE uid BETWEEN ? AND ? AND key BETWEEN ? AND ?", uids.lowerBound,
+            uids.upperBound, Self.key(id, 0), Self.key(id, .max))
+    }
+
+    /// The first users in the range that have a row in the dataset.
+    func members(of id: DatasetID, among uids: Range<Int64>) throws -> [Int64] {
+        try sql.all(
+            "SELECT DISTINCT uid FROM dataset_members WHERE uid >= ? AND uid < ? AND key BETWEEN ? AND ? ORDER BY 1 LIMIT ?",
+            uids.lowerBound, uids.upperBound, Self.key(id, 0), Self.key(id, .max), Limits.rowsPerEntry
+        ) { try $0[0] }
+    }
+
     func addMember(_ uid: Int64, row: Int, of id: DatasetID) throws {
         try sql.run("INSERT OR IGNORE INTO dataset_members VALUES(?, ?)", uid, Self.key(id, row))
     }
@@ -277,6 +311,14 @@ struct DatasetTables {
         try sql.all("SELECT dataset, other, first, standing FROM dataset_accounts WHERE uid = ? ORDER BY 1, 2", uid) {
             try DatasetAccount(uid: uid, dataset: $0[0], otherID: $0[1], firstRow: $0[2], standing: $0[3])
         }
+    }
+
+    /// The first users in the range that are accounts of the dataset.
+    func accounts(in id: DatasetID, among uids: Range<Int64>) throws -> [Int64] {
+        try sql.all(
+            "SELECT uid FROM dataset_accounts WHERE uid >= ? AND uid < ? AND dataset = ? AND other = '' ORDER BY 1 LIMIT ?",
+            uids.lowerBound, uids.upperBound, id, Limits.rowsPerEntry
+        ) { try $0[0] }
     }
 
     /// The first row of a user in a dataset, leaving aside rows with another id.

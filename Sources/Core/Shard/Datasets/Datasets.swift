@@ -370,29 +370,17 @@ final class Datasets {
 
     func drop(_ id: DatasetID) throws {
         guard try (parts[id] ?? tables.part(id))?.isDropped != true else { return }
-        save(
-            DatasetPart(
-                id: id, state: .erasing, terms: parts[id]?.terms, hasPrivateData: parts[id]?.hasPrivateData == true))
+        var part = DatasetPart(
+            id: id, state: .erasing, terms: parts[id]?.terms, hasPrivateData: parts[id]?.hasPrivateData == true)
+        if context.version.includes(.endingWaits) { part.walk = AccountWalk(expecting: parts[id]?.progress.rows ?? 0) }
+        save(part)
     }
 
-    func erase(_ id: DatasetID) throws -> DatasetStep {
-        try drop(id)
-        guard let part = parts[id] else { return DatasetStep() }
-        let (rows, next) = try tables.rows(of: id, from: 0)
-        for row in rows {
-            let uid: Int64? = try row.user.flatMap { try users.find($0.screenName)?.uid }
-            try tables.deleteRow(row.number, of: id, uid: uid)
-            if let uid { try forget(uid, in: part) }
-        }
-        if next == nil {
-            try filed.eraseRest(of: id)
-            save(DatasetPart(id: id, state: .erased))
-        }
-        return DatasetStep(next: next)
-    }
+    /// The dropped datasets that still have something to erase.
+    var erasingParts: [DatasetPart] { parts.values.filter { $0.state == .erasing }.sorted { $0.id < $1.id } }
 
     /// Erases what a dataset keeps about a user, apart from its rows.
-    private func forget(_ uid: Int64, in part: DatasetPart) throws {
+    func forget(_ uid: Int64, in part: DatasetPart) throws {
         if try tables.contains(uid, in: part.id) { noteLeaving(uid, part) }
         try tables.deleteAccounts(of: uid, in: part.id)
         try setFigures(AccountFigures(), of: uid, in: part.id)
@@ -401,13 +389,7 @@ final class Datasets {
         identities.noteChange(of: uid)
     }
 
-    /// Whether ``step()`` has work to do.
-    var hasWork: Bool { parts.values.contains { $0.state == .erasing } }
-
-    func step() throws {
-        guard let id = parts.values.filter({ $0.state == .erasing }).map(\.id).min() else { return }
-        _ = try erase(id)
-    }
+    var isErasing: Bool { parts.values.contains { $0.state == .erasing } }
 
     func purge() throws {
         for id in try catalog.expire() { _ = try dropEverywhere(id) }

@@ -24,7 +24,7 @@ extension ShardMachine {
             try parts.jobs.step()
             try parts.graphWork.step()
             try parts.revertJobs.step()
-            try parts.datasets.step()
+            try DatasetErasure(stores: parts.stores).step()
             try parts.datasetPasses.step()
             try parts.acceptance.step()
             return .jobStep(more: hasJobs)

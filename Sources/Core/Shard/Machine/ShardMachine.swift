@@ -84,7 +84,7 @@ package final class ShardMachine {
                     applying = entry.index
                     let outcome = try context.rules.apply(CommandEnvelope(encoded: bytes), to: self)
                     try parts.finishEntry()
-                    parts.observations.recentChecks.forget()
+                    parts.forgetRecent()
                     outcomes.append(AppliedBatch.AppliedOutcome(index: entry.index, outcome: outcome))
                     leases += parts.leaseReader.takeLeaseChanges()
                 }
@@ -147,7 +147,7 @@ package final class ShardMachine {
         context.asked = moment
         defer {
             context.asked = nil
-            parts.observations.recentChecks.forget()
+            parts.forgetRecent()
         }
         return try context.rules.answer(query, from: self)
     }

@@ -2,7 +2,8 @@ import ShardMessages
 import Values
 
 /// The parts that ``ShardMachine`` hands commands and queries to, and the work that follows every log entry.
-final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals, UsesObservations, UsesDatasets,
+final class ShardParts: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals, UsesObservations,
+    UsesDatasets,
     UsesGraph, UsesTrust
 {
     let stores: Stores
@@ -52,7 +53,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
 
     /// Whether a durable job waits.
     var hasJobs: Bool {
-        jobs.hasWork || graphWork.hasWork || revertJobs.hasWork || datasets.hasWork || accountWork.hasWork
+        jobs.hasWork || graphWork.hasWork || revertJobs.hasWork || datasets.isErasing || accountWork.hasWork
             || acceptance.hasWork || followUps.hasWork || datasetPasses.hasWork
     }
 
@@ -105,6 +106,13 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
         try forming.formDue()
         try HeldUsers(stores: stores).finishEntry()
         try datasets.finishEntry(in: observations, datasetNeeds)
+    }
+
+    /// Frees what a log entry or a query has kept of the rows that it has read.
+    func forgetRecent() {
+        users.forgetRecent()
+        tasks.table.forgetRecent()
+        observations.recentChecks.forget()
     }
 
     /// Writes pending in-memory changes to the tables.

@@ -46,7 +46,7 @@ extension ShardMachine {
     /// events on their way to other shards. So may a recovered shard that waits for the others. That ends by itself.
     package func holdsDeletedData() throws -> Bool {
         if context.lastRecovery?.awaited.isEmpty == false { return true }
-        if try parts.graph.jobs.isErasingUsers || parts.datasets.hasWork { return true }
+        if try parts.graph.jobs.isErasingUsers || parts.datasets.isErasing { return true }
         return try channels.heads.contains { head in
             try channels.events(head.target, after: head.first - 1, limit: .max).events.contains { event in
                 // A backup copies the catalog first, so the other shards must have heard from it by then.

@@ -154,22 +154,30 @@ extension UsesMismatches {
 }
 
 extension UsesTasks {
-    /// Takes back a task that is neither leased nor done. The user is then unmarked for its service.
-    func withdrawTask(_ task: TaskStatus, of user: UserRow) throws {
-        try stores.users.mark(user.uid, .withdrawn)
-        stores.queues.move(1, from: task.state, to: .unmarked, in: stores.tasks.service(of: task.key))
-        guard case (var bucket, let position)? = task.bucket else {
-            stores.queues[task.key.queue].waiting -= 1
-            return try stores.tasks.table.mark(task.key, .withdrawn)
+    /// Takes back tasks that are neither leased nor done. Their users are then unmarked for their services.
+    func withdrawTasks(_ tasks: [(task: TaskStatus, user: UserRow)]) throws {
+        var positions: [TaskKey: [Int]] = [:]
+        for (task, user) in tasks {
+            try stores.users.mark(user.uid, .withdrawn)
+            stores.queues.move(1, from: task.state, to: .unmarked, in: stores.tasks.service(of: task.key))
+            if let (bucket, position) = task.bucket {
+                positions[bucket.first, default: []].append(position)
+            } else {
+                stores.queues[task.key.queue].waiting -= 1
+                try stores.tasks.table.mark(task.key, .withdrawn)
+            }
         }
-        bucket[position] = .withdrawn
-        try stores.buckets.save(&bucket)
+        for (first, positions) in positions.sorted(by: { $0.key < $1.key }) {
+            guard var bucket = try stores.buckets.table.bucket(at: first) else { continue }
+            for position in positions { bucket[position] = .withdrawn }
+            try stores.buckets.save(&bucket)
+        }
     }
 
-    /// Withdraws a task, and recounts the user in its datasets.
-    func withdrawAndRecount(_ task: TaskStatus, of user: UserRow) throws {
-        try withdrawTask(task, of: user)
-        stores.datasets.noteChange(ofUser: user.uid)
+    /// Withdraws tasks, and recounts the users in their datasets.
+    func withdrawAndRecount(_ tasks: [(task: TaskStatus, user: UserRow)]) throws {
+        try withdrawTasks(tasks)
+        for (_, user) in tasks { stores.datasets.noteChange(ofUser: user.uid) }
     }
 }
 

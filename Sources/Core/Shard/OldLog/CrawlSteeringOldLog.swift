@@ -151,7 +151,7 @@ struct OldLogCrawlStops: UsesUsers, UsesTasks, UsesObservations, UsesDatasets, U
         guard (findings.decision?.row.verdict ?? .skipped) == .skipped else { return }
         if let question = Question(answeredBy: service), try leaveToDatasets(question, about: user, findings) { return }
 
-        try withdrawAndRecount(task, of: user)
+        try withdrawAndRecount([(task, user)])
         for source in try paths.paths(of: id).compactMap(\.source) {
             try graph.crawl.park(user.uid, by: source, isStopped: true)
         }

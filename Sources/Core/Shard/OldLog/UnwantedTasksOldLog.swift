@@ -57,7 +57,7 @@ struct OldLogUnwantedTasks: UsesUsers, UsesTasks, UsesObservations, UsesDatasets
         if mustWait {
             try datasets.watchEndingLeases()
         } else if isUnwanted {
-            try withdrawAndRecount(task, of: user)
+            try withdrawAndRecount([(task, user)])
         }
     }
 

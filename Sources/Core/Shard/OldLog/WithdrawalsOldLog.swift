@@ -43,7 +43,7 @@ struct OldLogWithdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, Us
             try doubts.add(user.uid, target.text, Self.afterLease, doubt.source)
             return false
         }
-        try withdrawTask(task, of: user)
+        try withdrawTasks([(task, user)])
         return withdrawals.hasTakenTodaysBudget(user)
     }
 

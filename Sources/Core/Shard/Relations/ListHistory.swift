@@ -270,8 +270,8 @@ final class ListHistory {
         checksRead += 1
         guard let list = try source.graph.lists.list(ListID(owner: owner.id, number: number)) else { return nil }
         let lease: Lease = try source.leases.lease(numbered: list.lease)
-        for task in try source.tasks.table.tasks(from: lease.first, count: lease.count) where task.uid == user.uid {
-            var checks = CheckReader(upTo: task.key, in: source.observations)
+        for task in try source.tasks.tasks(of: user, in: lease) {
+            var checks = CheckReader(upTo: task, in: source.observations)
             for agreeing in try checks.next()?.decisions() ?? [] {
                 guard let deciding = agreeing.last, deciding.lease == lease.id, deciding.row.verdict == .listed else {
                     continue

@@ -104,7 +104,7 @@ struct Withdrawals: UsesUsers, UsesTasks, UsesDoubts, UsesChannels, UsesGraph {
             return false
         }
         // An invented account must not stay among the failed ones either.
-        if task.state == .failed { try withdrawAndRecount(task, of: user) }
+        if task.state == .failed { try withdrawAndRecount([(task, user)]) }
         // A user has taken budget once, however many services it was found for.
         return try hasTakenTodaysBudget(user) && !wasTakenBack(user, before: id)
     }

@@ -37,7 +37,12 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, Us
         for (uid, question) in try datasets.changedListAccounts(in: tasks) { try note(question, about: uid) }
 
         var readings = UnconfirmedReadings(stores: stores)
-        for (id, scope) in graph.takeReviews() {
+        let reviews: [(key: OwnerID, value: Scope)] = graph.takeReviews()
+        guard !reviews.isEmpty else { return }
+        // No other review needs these withdrawals at once, so each bucket is written once. A result's review may reopen one.
+        let mayWait: Bool = reviews.allSatisfy { $0.value == .task }
+        var unwanted: [(task: TaskStatus, user: UserRow)] = []
+        for (id, scope) in reviews {
             guard let check = try reasons.latestCheck(of: id) else { continue }
             if scope >= .result {
                 try Discovery(stores: stores).follow(check, again: scope == .path)
@@ -47,7 +52,8 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, Us
             var reason: TaskReason?
             if check.isWaiting {
                 reason = try reasons.reason(for: check)
-                if reason == nil { try withdraw(check) }
+                if reason == nil, let task = try taskToWithdraw(check) { unwanted.append((task, check.user)) }
+                if !mayWait { try withdrawAndRecount(exchange(&unwanted, with: [])) }
             } else if scope >= .result, try reasons.lacksOrderedTask(check) {
                 try queue(check, origin: .order)
             } else if scope >= .result, reasons.isReached(check), try reasons.lacksTask(check) {
@@ -56,6 +62,7 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, Us
             }
             try recount(check, reason: reason)
         }
+        try withdrawAndRecount(unwanted)
         try readings.finish()
     }
 
@@ -72,15 +79,16 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, Us
         _ = try marker.recheck(check.user, marking, queues.queue(marking), origin: origin)
     }
 
-    private func withdraw(_ check: LatestCheck) throws {
-        guard let task = check.task, context.rules.withdrawsTasksWithoutReason else { return }
-        guard task.state != .leased else { return try graph.reviewLeases(upTo: leases.lastNumber) }
-        if try finishIfDecided(task, check) { return }
-        try withdrawAndRecount(task, of: check.user)
+    /// For a task without a reason. If a stop has taken that, the user is noted as stopped.
+    private func taskToWithdraw(_ check: LatestCheck) throws -> TaskStatus? {
+        guard let task = check.task, context.rules.withdrawsTasksWithoutReason else { return nil }
+        if task.state == .leased { try graph.reviewLeases(upTo: leases.lastNumber) }
+        guard task.state != .leased, try !finishIfDecided(task, check) else { return nil }
 
         let stoppers = check.paths.compactMap { paths.stopper(of: $0, in: check.service) }
-        guard try !stoppers.isEmpty && reasons.lacksResult(check) else { return }
+        guard try !stoppers.isEmpty && reasons.lacksResult(check) else { return task }
         for service in stoppers { try graph.crawl.park(check.user.uid, by: service, isStopped: true) }
+        return task
     }
 
     /// An undo leaves a leased task open, although it brings the task's verdict back. That task is done, not withdrawn.

@@ -118,6 +118,13 @@ final class TaskStore {
         try latest(from: user.last, of: user.uid, service: service, before: nil)
     }
 
+    /// The user's tasks on which a lease can have reported. Mostly that is its latest one.
+    func tasks(of user: UserRow, in lease: Lease) throws -> [TaskKey] {
+        let leased: Range<TaskKey> = lease.first..<lease.first.advanced(by: lease.count)
+        if let key = try latest(of: user, service: service(of: lease.first)), leased.contains(key) { return [key] }
+        return try table.keys(of: user.uid, among: leased)
+    }
+
     func isWithdrawn(_ key: TaskKey, of user: UserRow) throws -> Bool {
         try user.marks.contains(.withdrawn) && status(of: key).outcome == .withdrawn
     }

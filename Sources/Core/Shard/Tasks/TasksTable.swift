@@ -15,8 +15,8 @@ final class TasksTable {
 
     /// Increases whenever a stored task changes, for caches.
     private(set) var version: Int = 0
-    /// The tasks that were read last, until one is changed. Each question about a user walks the same few.
-    private var recent: [Task] = []
+    /// The tasks that the present log entry or query has read. Each question about a user walks the same few.
+    private var recent: [TaskKey: Task] = [:]
     private let sql: StatementCache
     private let queues: TaskQueues
 
@@ -30,12 +30,14 @@ final class TasksTable {
     }
 
     func task(_ key: TaskKey) throws -> Task? {
-        if let known = recent.first(where: { $0.key == key }) { return known }
+        if let known = recent[key] { return known }
         guard let found = try sql.first("SELECT * FROM tasks WHERE key = ?", key, read: task) else { return nil }
-        if recent.count > Limits.tasksWalked { recent.removeFirst() }
-        recent.append(found)
+        if recent.count == 6 * Limits.rowsPerEntry { recent.removeAll(keepingCapacity: true) }
+        recent[key] = found
         return found
     }
+
+    func forgetRecent() { if !recent.isEmpty { recent = [:] } }
 
     /// `count` tasks from `first` on, in order.
     func tasks(from first: TaskKey, count: Int) throws -> [Task] {
@@ -47,6 +49,13 @@ final class TasksTable {
             tasks.append(try task($0))
         }
         return tasks
+    }
+
+    func keys(of uid: Int64, among keys: Range<TaskKey>) throws -> [TaskKey] {
+        try sql.all(
+            "SELECT key FROM tasks WHERE key >= ? AND key < ? AND uid = ? ORDER BY key", keys.lowerBound,
+            keys.upperBound, uid
+        ) { try $0[0] }
     }
 
     /// The user's last task in a queue that it has left, and the task that followed.
@@ -63,18 +72,18 @@ final class TasksTable {
     }
 
     func mark(_ key: TaskKey, _ mark: TaskMark) throws {
-        noteChange()
+        noteChange(of: key)
         try sql.run("UPDATE tasks SET mark = mark & ? | ? WHERE key = ?", ~Self.markMask, mark, key)
     }
 
     func setOrigin(_ origin: TaskOrigin, of key: TaskKey) throws {
-        noteChange()
+        noteChange(of: key)
         try sql.run("UPDATE tasks SET mark = mark & ? | ? WHERE key = ?", Self.markMask, Self.column(for: origin), key)
     }
 
-    private func noteChange() {
+    private func noteChange(of key: TaskKey) {
         version += 1
-        recent.removeAll(keepingCapacity: true)
+        recent[key] = nil
     }
 
     private static func column(for origin: TaskOrigin?) -> Int64 { (origin?.code ?? 0) << markBits }

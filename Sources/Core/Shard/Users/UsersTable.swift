@@ -53,6 +53,8 @@ final class UsersTable {
     private(set) var nextUID: Int64
     /// The cached result of ``hasNameless()``.
     private var knowsNameless: Bool?
+    /// The users that the present log entry or query has read. Asking, review and count each need the same ones.
+    private var recent: [Int64: UserRow] = [:]
 
     init(_ context: ShardContext, queues: TaskQueues, cache: BucketCache) throws {
         self.cache = cache
@@ -101,7 +103,7 @@ final class UsersTable {
     }
 
     func find(_ name: ScreenName) throws -> UserRow? {
-        try sql.first("SELECT * FROM users WHERE name = ?", name, read: user)
+        try keep(sql.first("SELECT * FROM users WHERE name = ?", name, read: user))
     }
 
     /// Finds many users. Those that were added in this order are read together, which saves a search of the index for each.
@@ -120,7 +122,16 @@ final class UsersTable {
         }
     }
 
-    func find(uid: Int64) throws -> UserRow? { try sql.first("SELECT * FROM users WHERE uid = ?", uid, read: user) }
+    func find(uid: Int64) throws -> UserRow? {
+        try recent[uid] ?? keep(sql.first("SELECT * FROM users WHERE uid = ?", uid, read: user))
+    }
+
+    private func keep(_ user: UserRow?) -> UserRow? {
+        if let user, recent.count < 2 * Limits.rowsPerEntry { recent[user.uid] = user }
+        return user
+    }
+
+    func forgetRecent() { if !recent.isEmpty { recent = [:] } }
 
     /// Whether any user has a key of the form `id:ID`.
     func hasNameless() throws -> Bool {
@@ -168,6 +179,7 @@ final class UsersTable {
 
     func setLast(_ key: TaskKey, of user: UserRow) throws {
         try sql.run("UPDATE users SET last = ? WHERE uid = ?", key, user.uid)
+        recent[user.uid]?.last = key
         if user.last == nil { totals.unmarked -= 1 }
     }
 
@@ -189,6 +201,7 @@ final class UsersTable {
         user.marks.subtract([.mismatch, .foundID, .listedID])
         if isFound, account != nil { user.marks.insert(.foundID) }
         try sql.run("UPDATE users SET account = ?, flags = ? WHERE uid = ?", account, user.marks.rawValue, user.uid)
+        recent[user.uid] = nil
         cache.forgetAll()
     }
 
@@ -201,6 +214,7 @@ final class UsersTable {
     func mark(_ uid: Int64, _ marks: UserMarks, _ isSet: Bool = true) throws {
         try sql.run(
             "UPDATE users SET flags = flags & ~? | ? WHERE uid = ?", marks.rawValue, isSet ? marks.rawValue : 0, uid)
+        if isSet { recent[uid]?.marks.formUnion(marks) } else { recent[uid]?.marks.subtract(marks) }
     }
 
     /// Stores the user's key and its past.
@@ -208,6 +222,7 @@ final class UsersTable {
         user.marks.insert(.past)
         try sql.run("UPDATE users SET name = ?, flags = ? WHERE uid = ?", user.name, user.marks.rawValue, user.uid)
         try sql.run("REPLACE INTO user_pasts VALUES(?, ?)", user.uid, user.past.encoded())
+        recent[user.uid] = nil
         knowsNameless = nil
         cache.forgetAll()
     }
@@ -221,6 +236,7 @@ final class UsersTable {
         if user.last == nil { totals.unmarked -= 1 }
         try sql.run("UPDATE users SET name = NULL, account = NULL, added = 0, flags = 0 WHERE uid = ?", user.uid)
         if user.marks.contains(.past) { try sql.run("DELETE FROM user_pasts WHERE uid = ?", user.uid) }
+        recent[user.uid] = nil
         knowsNameless = nil
         cache.forgetAll()
     }
