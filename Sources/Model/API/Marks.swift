@@ -28,7 +28,7 @@ package struct RecheckUsers: APIOperation {
 
 package struct ShowJob: APIOperation {
     package static let endpoint = Endpoint<JobStatus>(
-        Self(), .GET, "/v1/jobs/{id}", "The progress of marking or rechecking all users", access: .operator,
+        Self(), .GET, "/v1/jobs/{id}", "The progress of a call that goes through all users or rows", access: .operator,
         answers: .json(200, "The job"), problems: [.notFound, .conflict])
     @Path package var id: JobID = .blank
 }
@@ -142,10 +142,12 @@ public struct JobStatus: Model {
     public var id: String = ""
     /// `running` or `done`.
     @Field(.oneOf(["running", "done"])) public var state: String = ""
-    /// The share of the users that it has looked at, 0 to 100.
+    /// The share of its work that is done, 0 to 100.
     public var percent: Int = 0
-    /// The tasks that it has made so far.
+    /// The tasks that a job over all users has made so far.
     public var queued: Int = 0
+    /// How long the rest of a dataset's job takes at the pace so far.
+    @Field(.whole) public var timeLeftSeconds: Double? = nil
 
     package static let schemaName = "Job"
     static let idNote: String = "a new random id for a job over all users, in hex digits; a repeat then joins that job"

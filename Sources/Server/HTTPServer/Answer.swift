@@ -87,9 +87,10 @@ extension Answer {
     var hasLength: Bool { headers.contains { $0.name == Self.lengthField } }
     var closesConnection: Bool { headers.contains { $0.name == "Connection" } }
 
-    /// Whether a stream would have no length, no chunks and no end mark.
-    package func endsOnlyByClosing(for request: RequestHead) -> Bool {
-        request.isVersion10 && request.method != .HEAD && !hasLength && !headers.contains { $0.name == EndMark.field }
+    /// `false` for a stream that has neither a length nor an end mark.
+    package var showsItsEnd: Bool {
+        guard case .stream = body else { return true }
+        return hasLength || headers.contains { $0.name == EndMark.field }
     }
 
     /// The status line, the fields, and the body unless it is streamed (RFC 9112).

@@ -141,6 +141,9 @@ package struct QueryValues: Sendable {
     }
 
     package subscript(name: String) -> String? { values.first { $0.name == name }?.value }
+
+    /// Each parameter as `name=value`.
+    package var pairs: [String] { values.map { "\($0.name)=\($0.value)" } }
 }
 
 extension JSONStringRule {

@@ -57,6 +57,9 @@ static const struct {
     {"group.js", (const unsigned char[]){
         #embed "../Pages/Assets/Console/group.js" suffix(, 0)
     }},
+    {"jobs.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Console/jobs.js" suffix(, 0)
+    }},
     {"layout.js", (const unsigned char[]){
         #embed "../Pages/Assets/Console/layout.js" suffix(, 0)
     }},

@@ -59,7 +59,7 @@ extension ClusterClient {
         return try await failingOver(onlyAt: place) { route, pool in
             let request = self.request(final, at: route, body: body)
             let watched: LongCall? =
-                final.waitSeconds > CommonLimits.longestWaitSeconds ? longCall(over: pool, route) : nil
+                final.waitSeconds > CommonLimits.longestWaitSeconds ? longCall(final, over: pool, route) : nil
             let step: @Sendable () async throws -> (response: HTTPClientResponse, bytes: [UInt8]) = {
                 let response = try await pool.http.execute(request, timeout: .milliseconds(Int64(timeout * 1000)))
                 return (response, try await response.collected())
@@ -71,8 +71,9 @@ extension ClusterClient {
         }
     }
 
-    private func longCall(over pool: Connections.Pool, _ route: NodeRoute) -> LongCall {
-        LongCall(over: pool, route, asking: request(Call<Done>.health, at: route, body: nil), silent)
+    private func longCall<Answer>(_ call: Call<Answer>, over pool: Connections.Pool, _ route: NodeRoute) -> LongCall {
+        LongCall(
+            over: pool, route, asking: request(Call<Done>.health, at: route, body: nil), silent, tells: !call.isJob)
     }
 
     private func encoded(_ body: (any Encodable & Sendable)?) throws(ClientError) -> [UInt8]? {
@@ -291,7 +292,7 @@ extension ClusterClient {
         let route: NodeRoute = try await readyRoute()
         do {
             return try await attempt(at: route) { route, pool in
-                let watched: LongCall = longCall(over: pool, route)
+                let watched: LongCall = longCall(call, over: pool, route)
                 var request = self.request(call, at: route, body: nil)
                 request.headers.add(name: "content-type", value: contentType)
                 request.body = .stream(WatchedUpload(pieces: pieces, call: watched), length: .unknown)
@@ -321,7 +322,7 @@ extension ClusterClient {
     {
         let mark: String = UUID().uuidString
         return try await failingOver { route, pool in
-            let watched: LongCall = longCall(over: pool, route)
+            let watched: LongCall = longCall(call, over: pool, route)
             let response: HTTPClientResponse = try await watched.wait {
                 try await download(call, at: route, over: pool, seconds: Limits.streamSeconds, endMark: mark)
             }

@@ -66,8 +66,13 @@ final class LongCall: Sendable {
     private let progress: Progress
     private let watcher: Task<Void, Never>?
 
-    /// - Parameter question: a request that any running node answers at once.
-    init(over pool: Connections.Pool, _ route: NodeRoute, asking question: HTTPClientRequest, _ silent: SilentNodes) {
+    /// - Parameters:
+    ///   - question: a request that any running node answers at once.
+    ///   - tells: `false` if the person sees the call's progress.
+    init(
+        over pool: Connections.Pool, _ route: NodeRoute, asking question: HTTPClientRequest, _ silent: SilentNodes,
+        tells: Bool
+    ) {
         let progress = Progress()
         self.pool = pool
         self.progress = progress
@@ -76,7 +81,7 @@ final class LongCall: Sendable {
             return
         }
         watcher = Task {
-            guard await LongCall.findsNodeGone(progress, route, question, silent) else { return }
+            guard await LongCall.findsNodeGone(progress, route, question, silent, tells: tells) else { return }
             progress.state.withLock { $0.isGivenUp = true }
             route.connections.replace(pool)
             pool.close()
@@ -105,7 +110,7 @@ final class LongCall: Sendable {
 
     /// Returns `false` when it is cancelled.
     private static func findsNodeGone(
-        _ progress: Progress, _ route: NodeRoute, _ question: HTTPClientRequest, _ silent: SilentNodes
+        _ progress: Progress, _ route: NodeRoute, _ question: HTTPClientRequest, _ silent: SilentNodes, tells: Bool
     ) async -> Bool {
         let limit: Duration = .seconds(silent.seconds)
         var missed: Int = 0
@@ -119,7 +124,7 @@ final class LongCall: Sendable {
             guard !Task.isCancelled, progress.state.withLock({ $0.waitingSince }) == since else { continue }
             missed = runs ? 0 : missed + 1
             if missed == missedQuestions { return true }
-            guard runs, .now - max(since, toldAt) >= limit * 2 else { continue }
+            guard tells, runs, .now - max(since, toldAt) >= limit * 2 else { continue }
             toldAt = .now
             silent.tell("still waiting for \(route.node), which runs, but has sent nothing for \(words(.now - since))")
         }

@@ -81,7 +81,8 @@ struct DatasetCommand: AsyncParsableCommand {
             change.details = details
             change.from = from
             change.source = source
-            let answer: Verbatim<Dataset> = try await cluster.answer(to: .changeDataset(name, change))
+            let answer: Verbatim<Dataset> = try await cluster.answer(
+                to: .changeDataset(name, change), while: "changing")
             Terminal.output(cluster.json ? try answer.json.line : answer.value.text(for: cluster))
             guard source != nil, answer.value.sources?.count ?? 0 > 1, answer.value.columns.contains("groups") else {
                 return
@@ -271,9 +272,12 @@ struct DatasetCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            try await cluster.show(.recheckDataset(name, olderThanSeconds: olderThan?.seconds)) {
-                TextTable.facts([("queued again", "\($0.requeued)"), ("already under way", "\($0.running)")])
-            }
+            let answer: Verbatim<RecheckOutcome> = try await cluster.answer(
+                to: .recheckDataset(name, olderThanSeconds: olderThan?.seconds), while: "rechecking")
+            let facts: String = TextTable.facts([
+                ("queued again", "\(answer.value.requeued)"), ("already under way", "\(answer.value.running)"),
+            ])
+            Terminal.output(cluster.json ? try answer.json.line : facts)
         }
     }
 
@@ -293,17 +297,22 @@ struct DatasetCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            let done: String = "erased the dataset \(name)"
             do {
-                try await cluster.perform(.deleteDataset(name, force: force), done)
+                try await erase(force: force)
             } catch ClientError.refused(let problem) where problem.field == "force" {
                 let detail: String = problem.detail ?? ""
                 guard isatty(STDIN_FILENO) == 1, Terminal.isWatched else { throw WrongUsage(detail) }
                 guard Terminal.agrees(to: "\(problem.reasons?.first ?? detail). Delete it?") else {
                     throw CommandFailure("the dataset \(name) stays")
                 }
-                try await cluster.perform(.deleteDataset(name, force: true), done)
+                try await erase(force: true)
             }
+        }
+
+        private func erase(force: Bool) async throws {
+            let answer: Verbatim<Done> = try await cluster.answer(
+                to: .deleteDataset(name, force: force), while: "erasing")
+            Terminal.output(cluster.json ? try answer.json.line : "erased the dataset \(name)")
         }
     }
 }

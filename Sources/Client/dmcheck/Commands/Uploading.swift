@@ -6,8 +6,10 @@ extension ClusterClient {
     func addDataset(_ upload: AddDataset, file: String) async throws -> Verbatim<Dataset> {
         func attempt() async throws -> Verbatim<Dataset> {
             let pieces = try await FilePieces(path: file, progress: { Terminal.progress("sent \($0 >> 20) MiB") })
-            defer { Terminal.endProgress() }
-            return try await self.upload(pieces, to: .addDataset(upload))
+            return try await showingProgress(of: .addDataset(upload), "adding") { call, isRepeat in
+                if isRepeat { return try await self.upload(AsyncStream<[UInt8]> { $0.finish() }, to: call) }
+                return try await self.upload(pieces, to: call)
+            }
         }
 
         let began = SuspendingClock.now

@@ -45,8 +45,15 @@ extension ClusterOptions {
 
 extension ClusterClient {
     /// Passes the body of a streamed answer to `write`.
-    func save(_ call: CheckClient.Call<Done>, with write: ([UInt8]) async throws -> Void) async throws {
-        var pieces = try await stream(call).makeAsyncIterator()
+    ///
+    /// - Parameter asJob: whether the node makes the whole file first, and shows its progress meanwhile.
+    func save(_ call: CheckClient.Call<Done>, asJob: Bool = true, with write: ([UInt8]) async throws -> Void)
+        async throws
+    {
+        let body =
+            try await asJob
+            ? showingProgress(of: call, "preparing the file") { named, _ in try await stream(named) } : stream(call)
+        var pieces = body.makeAsyncIterator()
         while true {
             let piece: [UInt8]?
             do { piece = try await pieces.next() } catch {

@@ -7,7 +7,7 @@ extension ExportCommand {
         let subject: ExportContent = what ?? (format == .graphml ? .follows : .users)
         var follows: FollowSearch? = asOf != nil && subject != .accounts ? FollowSearch(in: format) : nil
         let nameless: Int = try await cluster.connected { client in
-            try await client.save(call) { piece in
+            try await client.save(call, asJob: subject == .follows || subject == .accounts) { piece in
                 follows?.search(piece)
                 Terminal.export(piece)
             }

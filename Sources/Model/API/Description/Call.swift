@@ -63,6 +63,9 @@ public struct Call<Answer: Decodable & Sendable>: Sendable {
         return call
     }
 
+    /// Whether it names a job, whose progress can be asked for.
+    package var isJob: Bool { query.contains { $0.name == "job" } }
+
     /// The same call, with the original JSON kept in its answer.
     public var verbatim: Call<Verbatim<Answer>> { answering(Verbatim<Answer>.self) }
 

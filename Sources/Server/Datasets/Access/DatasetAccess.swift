@@ -18,6 +18,7 @@ package struct DatasetAccess: Sendable {
         package var proxyWarning: String?
         /// Set while the node's own volunteer cannot reach Bluesky.
         package var blueskyWarning: String?
+        package var awaitedOrders: AwaitedOrders = AwaitedOrders()
 
         var clocks: ClockHistory { registry()?.clocks ?? ClockHistory() }
 
@@ -38,8 +39,6 @@ package struct DatasetAccess: Sendable {
     private static let pause: Duration = .milliseconds(250)
     /// A request times out after this. If it took longer, the process was suspended, which does not count as waiting.
     private static let longestAttempt: Duration = .seconds(10)
-    /// Shards that work on the steps of one call at the same time.
-    private static let shardsAtOnce: Int = 16
 
     package let environment: Environment
     package let caller: Caller
@@ -47,6 +46,7 @@ package struct DatasetAccess: Sendable {
     /// Whether even a call's first request is repeated. That suits a caller in the node's own process, which has no
     /// other node to turn to.
     package var isAlwaysPatient: Bool = false
+    package var meter: WorkMeter = WorkMeter()
 
     package init(_ environment: Environment, caller: Caller, stale: StaleRead? = nil) {
         self.stale = stale
@@ -87,41 +87,20 @@ package struct DatasetAccess: Sendable {
 
     package func shards() async throws -> [ShardID] { ShardID.all(count: try await run(RegistryReadCall()).shardCount) }
 
-    /// Repeats a command in every shard until that shard is done, and returns the sum of the steps' counts.
-    @discardableResult
-    func runInAllShards(_ command: @escaping @Sendable (_ row: Int) -> DatasetCommand) async throws -> DatasetStep {
-        var waiting: ArraySlice<ShardID> = try await shards()[...]
-        return try await withThrowingTaskGroup(of: DatasetStep.self) { group in
-            var sum = DatasetStep()
-            for shard in waiting.prefix(Self.shardsAtOnce) { group.addTask { try await complete(command, at: shard) } }
-            waiting = waiting.dropFirst(Self.shardsAtOnce)
-            while let part = try await group.next() {
-                sum.add(part)
-                if let shard = waiting.popFirst() { group.addTask { try await complete(command, at: shard) } }
-            }
-            return sum
-        }
-    }
-
-    private func complete(_ command: (Int) -> DatasetCommand, at shard: ShardID) async throws -> DatasetStep {
-        var sum = DatasetStep(next: 0)
-        while let row = sum.next {
-            try Task.checkCancellation()
-            let step: DatasetStep = try await step(command(row), at: shard)
-            sum.add(step)
-            sum.next = step.next
-        }
-        return sum
-    }
-
     /// Passes all items of a listing to `each`, page by page.
     func readAll<Item>(_ query: PagedQuery<Item>, pageSize: Int, each: ([Item]) async throws -> Void) async throws {
         var cursor: [UInt8]?
         repeat {
+            try Task.checkCancellation()
             let page: Listing<Item> = try await run(ListingCall(query, PageRequest(cursor: cursor, limit: pageSize)))
             try await each(page.items)
             cursor = page.next
         } while cursor != nil
+    }
+
+    /// Begins a stage of ``meter`` that goes through the dataset's rows.
+    func beginStage(upTo end: Double, over record: DatasetRecord) async throws {
+        meter.begin(upTo: end, units: try await run(QueryCall.progress(of: [record.id]))[0]?.rows ?? 0)
     }
 
     // MARK: The catalog
@@ -158,44 +137,6 @@ package struct DatasetAccess: Sendable {
         guard name.platform == .bluesky else { return nil }
         let senders: [Sender] = try await allRecords(patiently: false).flatMap { $0.terms?.senders?.all ?? [] }
         return senders.first { $0.name == name || $0.id != nil && $0.id == name.id }?.id
-    }
-
-    package func remove(_ name: DatasetName) async throws {
-        let dropped: DatasetID? = try await step(.remove(name), patiently: false).dropped
-        do { try await erase(dropped) } catch let refusal as Refusal { throw refusal.afterAChange }
-    }
-
-    func erase(_ id: DatasetID?) async throws {
-        if let id { try await runInAllShards { _ in .erase(id) } }
-    }
-
-    /// Without an age, every account is checked again.
-    package func recheck(_ record: DatasetRecord, olderThanSeconds seconds: Int?) async throws -> DatasetStep {
-        let moment: Timestamp =
-            seconds.map { environment.clocks.time($0, before: environment.now()) } ?? Timestamp(milliseconds: .max)
-        var change = DatasetChange()
-        change.recheckUpTo = moment
-        return try await apply(change, to: record.name)
-    }
-
-    /// Changes a dataset's terms, and returns when every shard has queued the tasks that they require.
-    @discardableResult
-    package func apply(_ change: DatasetChange, to name: DatasetName) async throws -> DatasetStep {
-        try await step(.change(name, change), patiently: false)
-        do {
-            let record: DatasetRecord = try await record(named: name, patiently: true)
-            guard let terms = record.terms else { throw Refusal(.unknownDataset) }
-            return try await runInAllShards { _ in .pass(record.id, terms) }
-        } catch let refusal as Refusal {
-            throw refusal.afterAChange
-        }
-    }
-}
-
-extension DatasetStep {
-    fileprivate mutating func add(_ other: DatasetStep) {
-        requeued += other.requeued
-        running += other.running
     }
 }
 

@@ -142,7 +142,7 @@ package struct DatasetUpload: Sendable {
             record.accountColumn = layout.accountColumn
             terms.group?.filedTitles = titles
             record.terms = terms
-            try await access.runInAllShards { [terms] _ in .adoptUnder(terms, id, lane) }
+            try await access.adopt(by: .adoptUnder(terms, id, lane), rows: count, upTo: old == nil ? 1 : 0.8)
             if record.hasFiledContacts { try await access.waitForFiledContacts() }
             replaced = try await access.step(.publish(record, replacing: replaces)).dropped
         } catch {

@@ -44,8 +44,10 @@ package struct DatasetChanges: Sendable {
         let scratch: String = finder.access.environment.scratchFolder
         let changes = try SortedChanges(in: scratch)
         try await finder.catchUp()
+        try await finder.access.beginStage(upTo: record.questions == [.dm] ? 1 : 0.8, over: record)
         var rows = DatasetRows(of: record, contacts: .omitted, with: finder.access)
         while let page = try await rows.next() {
+            try Task.checkCancellation()
             var members: [Member] = []
             for (_, row) in page {
                 guard let answer = row.answer else { continue }
@@ -190,8 +192,7 @@ package struct DatasetChanges: Sendable {
     /// Any of the dataset's lists may show an account's new name, or a name's new owner.
     private func addListedNames(to directory: AccountDirectory) async throws {
         guard record.questions != [.dm] else { return }
-        try await finder.access.readAll(.follows(FollowFilter(dataset: record.id)), pageSize: FollowGraph.piecesPerPage)
-        {
+        try await finder.access.readFollows(FollowFilter(dataset: record.id), upTo: 1) {
             for entry in $0.flatMap({ $0.entries + $0.carried }) { try directory.add(entry) }
         }
     }

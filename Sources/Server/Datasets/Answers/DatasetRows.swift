@@ -55,6 +55,7 @@ package struct DatasetRows: Sendable {
     package mutating func next(patiently: Bool = true) async throws -> [Row]? {
         guard var rows = try await nextPage(patiently: patiently) else { return nil }
         try await flagDoubtfulIDs(in: &rows)
+        access.meter.advance(by: rows.count)
         return rows
     }
 
@@ -174,9 +175,11 @@ package struct DatasetRows: Sendable {
             format, headings: table.headings, accountColumns: [record.accountColumn],
             scratchFolder: access.environment.scratchFolder)
         let numberColumns: CountColumns? = format == .xlsx ? try await countColumns() : nil
+        try await access.beginStage(upTo: 1, over: record)
         var counted = ExportCounts()
         var offered = OfferedAccounts()
         while var rows = try await next() {
+            try Task.checkCancellation()
             var (cells, looks): ([[Cell]], [RowLook?]) = ([], [])
             for place in rows.indices {
                 if filter.leavesRowsOut { rows[place].row.fillMergedValues() }

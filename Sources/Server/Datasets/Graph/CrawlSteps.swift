@@ -14,6 +14,7 @@ struct CrawlSteps {
             WITHOUT ROWID;
         CREATE TABLE entrances(depth INTEGER, mention INTEGER, PRIMARY KEY(depth, mention)) WITHOUT ROWID;
         CREATE TABLE depths(id INTEGER PRIMARY KEY, label TEXT UNIQUE, depth INTEGER);
+        CREATE TABLE edges(source TEXT, target TEXT, PRIMARY KEY(source, target)) WITHOUT ROWID;
         """
 
     /// The accounts whose lists one statement goes through. It keeps their entries in memory.
@@ -43,7 +44,7 @@ struct CrawlSteps {
             WHERE asked.rowid BETWEEN ? AND ?
             ON CONFLICT DO UPDATE SET state = min(state, excluded.state), origin = min(origin, excluded.origin)
             """, upTo: sql.value("SELECT max(rowid) FROM asked") ?? 0)
-        if try hasListsOfFollowers { try sql.run("CREATE INDEX followers ON follows(target)") }
+        if try hasListsOfFollowers { try sql.run("CREATE INDEX followers ON edges(target)") }
     }
 
     private var hasListsOfFollowers: Bool {
@@ -53,8 +54,14 @@ struct CrawlSteps {
     private static let seed: Int = Int(AskedList.Origin.seed.rawValue)
     private static let dataset: Int = Int(AskedList.Origin.dataset.rawValue)
 
-    /// Call it when the edges are there.
+    /// Call it when the collection is resolved.
     func findDepths() async throws {
+        var edges = FollowEdges(in: sql, isClosed: false, findsNumbers: false)
+        while let page = try await edges.next() {
+            for (source, targets) in page {
+                for target in targets { try sql.run("INSERT INTO edges VALUES(?, ?)", source.label, target.label) }
+            }
+        }
         try sql.run(
             "INSERT OR IGNORE INTO depths(label, depth) SELECT label, 0 FROM states WHERE origin = ?", Self.seed)
         let hasListsOfFollowers = try hasListsOfFollowers

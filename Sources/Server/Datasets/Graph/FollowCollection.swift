@@ -3,17 +3,16 @@ import ShardMessages
 import ShardStore
 import Values
 
-/// A temporary database of what lists say about follows. Where two lists disagree, the newer one wins.
+/// A temporary database of what lists say about follows. ``FollowEdges`` reads its edges.
 final class FollowCollection {
     private static let rowsAtOnce: Int = AccountDirectory.rowsAtOnce
+    /// A longer row of `claims` would not fit into its page, and be copied for each comparison.
+    private static let accountsPerRow: Int = 200
 
     private let directory: AccountDirectory
     private let isClosed: Bool
     private var lastNode: Int = 0
-    /// The last edge that ``nextEdges()`` returned. No name is empty.
-    private var lastEdge: (source: String, target: String) = ("", "")
-    /// The last edge whose two accounts were added as nodes; `nil` when that is done for all edges.
-    private var declaredEdge: (source: String, target: String)?
+    private var claims: Int = 0
 
     private var sql: StatementCache { directory.sql }
     var steps: CrawlSteps { CrawlSteps(directory: directory) }
@@ -21,29 +20,20 @@ final class FollowCollection {
     /// - Parameter isClosed: keeps only the edges between declared nodes.
     init(in folder: String, isClosed: Bool) throws {
         self.isClosed = isClosed
-        declaredEdge = isClosed ? nil : ("", "")
         directory = try AccountDirectory(
             in: folder,
             tables: """
                 CREATE TABLE declared(mention INTEGER PRIMARY KEY, cells BLOB);
                 CREATE TABLE counted(mention INTEGER, outgoing INTEGER, PRIMARY KEY(mention, outgoing)) WITHOUT ROWID;
-                CREATE TABLE lists(owner INTEGER, outgoing INTEGER, at INTEGER, ids INTEGER, PRIMARY KEY(owner, outgoing, at))
+                CREATE TABLE lists(owner INTEGER, outgoing INTEGER, at INTEGER, ids INTEGER);
+                CREATE TABLE entries(owner INTEGER, outgoing INTEGER, at INTEGER, others BLOB);
+                CREATE TABLE owners(label TEXT, outgoing INTEGER, at INTEGER, idsAt INTEGER, PRIMARY KEY(outgoing, label))
                     WITHOUT ROWID;
-                CREATE TABLE entries(owner INTEGER, outgoing INTEGER, other INTEGER, at INTEGER);
-                CREATE TABLE owners(label TEXT, outgoing INTEGER, at INTEGER, idsAt INTEGER, PRIMARY KEY(label, outgoing))
-                    WITHOUT ROWID;
-                CREATE TABLE follows(source TEXT, target TEXT, at INTEGER, hasID INTEGER, PRIMARY KEY(source, target))
+                CREATE TABLE claims(source TEXT, number INTEGER, at INTEGER, targets BLOB, PRIMARY KEY(source, number))
                     WITHOUT ROWID;
                 CREATE TABLE nodes(id INTEGER PRIMARY KEY, label TEXT UNIQUE, mention INTEGER);
                 CREATE TABLE absences(mention INTEGER PRIMARY KEY, at INTEGER);
                 CREATE TABLE absent(label TEXT PRIMARY KEY, at INTEGER) WITHOUT ROWID;
-                CREATE VIEW edges AS SELECT source, target FROM follows
-                WHERE NOT EXISTS(SELECT 1 FROM owners
-                        WHERE label = source AND outgoing = 1 AND iif(hasID, idsAt, owners.at) > follows.at)
-                    AND NOT EXISTS(SELECT 1 FROM owners
-                        WHERE label = target AND outgoing = 0 AND iif(hasID, idsAt, owners.at) > follows.at)
-                    AND NOT EXISTS(SELECT 1 FROM absent WHERE label = source AND absent.at >= follows.at)
-                    AND NOT EXISTS(SELECT 1 FROM absent WHERE label = target AND absent.at >= follows.at);
                 \(CrawlSteps.tables)
                 """)
     }
@@ -62,22 +52,27 @@ final class FollowCollection {
     /// Whether this piece belongs to a list that a declared row counts. A row can show an unconfirmed id; its list is
     /// then stored under the name only.
     func counts(_ piece: FollowPiece) throws -> Bool {
-        try sql.exists(
-            """
-            SELECT 1 FROM counted WHERE outgoing = ?2
-                AND mention IN (SELECT id FROM mentions WHERE key = ?1 UNION ALL SELECT mention FROM holders WHERE name = ?1)
-            """, piece.owner.key, piece.direction == .followings)
+        func isCounted(_ account: Int?) throws -> Bool {
+            try sql.exists(
+                "SELECT 1 FROM counted WHERE mention = ? AND outgoing = ?", account, piece.direction == .followings)
+        }
+        return try isCounted(directory.number(of: piece.owner)) || isCounted(directory.holder(of: piece.owner))
     }
 
     func add(_ piece: FollowPiece) throws {
         let owner: Int = try directory.add(piece.owner)
         let isOutgoing: Bool = piece.direction == .followings
-        try sql.run(
-            "INSERT OR IGNORE INTO lists VALUES(?, ?, ?, ?)", owner, isOutgoing, piece.at.milliseconds, piece.isByID)
-        for (entry, at) in piece.entries.map({ ($0, piece.at) }) + piece.carried.map({ ($0, $0.at) }) {
-            try sql.run(
-                "INSERT INTO entries VALUES(?, ?, ?, ?)", owner, isOutgoing, directory.add(entry), at.milliseconds)
+        func add(_ entries: ArraySlice<Mention>, at: Timestamp) throws {
+            let others: [Int] = try entries.map {
+                FollowEdges.code(of: try directory.add($0), hasID: $0.account != nil)
+            }
+            try sql.run("INSERT INTO entries VALUES(?, ?, ?, ?)", owner, isOutgoing, at.milliseconds, others.encoded())
         }
+        try sql.run("INSERT INTO lists VALUES(?, ?, ?, ?)", owner, isOutgoing, piece.at.milliseconds, piece.isByID)
+        for first in stride(from: 0, to: piece.entries.count, by: Self.accountsPerRow) {
+            try add(piece.entries[first...].prefix(Self.accountsPerRow), at: piece.at)
+        }
+        for entry in piece.carried { try add([entry], at: entry.at) }
     }
 
     /// Applies the accounts' own checks. An account that is gone or has opted out loses its edges, unless a newer list
@@ -85,37 +80,41 @@ final class FollowCollection {
     ///
     /// - Parameter rowsDecide: if set, a newer list does not bring back an account that has a row; only its own check
     ///   does.
-    func addChecks(from finder: AccountFinder, asOf: Timestamp?, rowsDecide: Bool) async throws {
+    func addChecks(from finder: AccountFinder, asOf: Timestamp?, rowsDecide: Bool, upTo end: Double) async throws {
+        try directory.flush()
+        finder.access.meter.begin(upTo: end, units: directory.count)
         for first in stride(from: 0, through: directory.count, by: Self.rowsAtOnce) {
-            let accounts: [(entry: AccountDirectory.Entry, id: AccountID?, isDeclared: Bool)] = try sql.all(
+            let accounts: [(number: Int, id: AccountID?, isDeclared: Bool)] = try sql.all(
                 """
-                SELECT id, at, name, account, mention NOT NULL FROM mentions LEFT JOIN declared ON mention = id
+                SELECT id, account, mention NOT NULL FROM mentions LEFT JOIN declared ON mention = id
                 WHERE id >= ? AND id < ? AND account NOT NULL AND (NOT ? OR mention NOT NULL OR EXISTS(
                     SELECT 1 FROM mentions named CROSS JOIN declared own ON own.mention = named.id
                     WHERE named.key = mentions.name))
                 """, first, first + Self.rowsAtOnce, isClosed
-            ) { try (AccountDirectory.Entry($0), AccountID($0[3] as String), $0[4]) }
+            ) { try ($0[0], AccountID($0[1] as String), $0[2]) }
             let found: [AccountID: AccountFinder.Account] = try await finder.accounts(
                 accounts.compactMap(\.id), asOf: asOf)
-            for case (var entry, let id?, let isDeclared) in accounts {
+            for case (let number, let id?, let isDeclared) in accounts {
                 guard let account = found[id] else { continue }
-                for mention in account.mentions { try directory.add(mention, to: &entry) }
+                for mention in account.mentions { try directory.add(mention) }
                 guard let at = account.absentAt?.milliseconds else { continue }
-                try sql.run("INSERT INTO absences VALUES(?, ?)", entry.id, isDeclared && rowsDecide ? Int64.max : at)
+                try sql.run("INSERT INTO absences VALUES(?, ?)", number, isDeclared && rowsDecide ? Int64.max : at)
             }
+            try Task.checkCancellation()
+            finder.access.meter.advance(by: Self.rowsAtOnce)
         }
     }
 
     /// Turns the mentions into nodes and the entries into edges, after all were collected.
-    func resolve() async throws {
+    func resolve(showingOn meter: WorkMeter, upTo end: Double) async throws {
         try await directory.assignLabels()
         try await steps.resolveStates()
         try await directory.run(
             """
             INSERT INTO owners SELECT label, outgoing, lists.at, iif(ids, lists.at, 0)
-            FROM lists CROSS JOIN mentions ON id = owner WHERE owner BETWEEN ? AND ?
+            FROM lists CROSS JOIN mentions ON id = owner WHERE lists.rowid BETWEEN ? AND ?
             ON CONFLICT DO UPDATE SET at = max(at, excluded.at), idsAt = max(idsAt, excluded.idsAt)
-            """, upTo: directory.count)
+            """, upTo: sql.value("SELECT max(rowid) FROM lists") ?? 0)
         try await directory.run(
             """
             INSERT OR IGNORE INTO nodes(label, mention) SELECT label, id FROM declared CROSS JOIN mentions ON id = mention
@@ -126,26 +125,65 @@ final class FollowCollection {
             REPLACE INTO absent SELECT label, absences.at FROM absences CROSS JOIN mentions ON id = mention
             WHERE mention BETWEEN ? AND ?
             """, upTo: directory.count)
-        try await directory.run(
-            """
-            INSERT INTO follows
-            SELECT iif(outgoing, own.label, far.label), iif(outgoing, far.label, own.label), entries.at, far.account NOT NULL
-            FROM entries CROSS JOIN mentions own ON own.id = owner CROSS JOIN mentions far ON far.id = other
-            WHERE entries.rowid BETWEEN ? AND ? AND own.label != far.label
-            ON CONFLICT DO UPDATE SET at = max(at, excluded.at), hasID = max(hasID, excluded.hasID)
-            """, upTo: sql.value("SELECT max(rowid) FROM entries") ?? 0)
+        let rows: Int = try sql.value("SELECT max(rowid) FROM entries") ?? 0
+        let rowsAtOnce: Int = Self.rowsAtOnce / 16
+        meter.begin(upTo: end, units: rows)
+        for first in stride(from: 1, through: rows, by: rowsAtOnce) {
+            try addClaims(ofEntries: first..<first + rowsAtOnce)
+            meter.advance(by: rowsAtOnce)
+            try Task.checkCancellation()
+            await Task.yield()
+        }
+    }
+
+    /// Files the entries under the labels of those who follow.
+    private func addClaims(ofEntries rows: Range<Int>) throws {
+        let entries: [(owner: Int, isOutgoing: Bool, at: Int64, others: [UInt8])] = try sql.all(
+            "SELECT * FROM entries WHERE rowid >= ? AND rowid < ?", rows.lowerBound, rows.upperBound
+        ) { try ($0[0], $0[1], $0[2], $0[3]) }
+        func claim(_ targets: [UInt8], of source: Int, at: Int64) throws {
+            claims += 1
+            try sql.run(
+                "INSERT INTO claims SELECT label, ?, ?, ? FROM mentions WHERE id = ?", claims, at, targets, source)
+        }
+        for (owner, isOutgoing, at, others) in entries {
+            if isOutgoing { try claim(others, of: owner, at: at) }
+            for other in isOutgoing ? [] : try [Int](encoded: others) {
+                try claim([FollowEdges.code(of: owner, hasID: other % 2 == 1)].encoded(), of: other / 2, at: at)
+            }
+        }
     }
 
     // MARK: Reading
+
+    /// - Parameter findsNumbers: whether the reader tells which ends are declared nodes.
+    func edges(findsNumbers: Bool) -> FollowEdges {
+        FollowEdges(in: sql, isClosed: isClosed, findsNumbers: findsNumbers)
+    }
+
+    /// About the number of accounts that follow somebody.
+    var sources: Int { min(claims, directory.count) }
 
     /// Passes on the values of each declared node.
     func forEachDeclared(_ take: ([String]) -> Void) throws {
         try sql.forEach("SELECT cells FROM declared") { take(try [String](encoded: $0[0] as [UInt8])) }
     }
 
-    /// The next nodes: the declared ones in their order, then the other ends of edges, which have no `values`.
-    func nextNodes() throws -> [(name: String, account: String, values: [String]?)]? {
-        let nodes: [(id: Int, name: String, account: String, values: [String]?)] = try sql.all(
+    /// Makes nodes of the other ends of edges. They come after the declared ones, and have no `values`.
+    func addUndeclaredNodes() async throws {
+        var edges: FollowEdges = edges(findsNumbers: true)
+        while !isClosed, let page = try await edges.next() {
+            for (source, targets) in page {
+                for node in [source] + targets where node.number == nil {
+                    try sql.run("INSERT OR IGNORE INTO nodes(label) VALUES(?)", node.label)
+                }
+            }
+        }
+    }
+
+    /// The next nodes, in the order in which they were added.
+    func nextNodes() throws -> [(number: Int, name: String, account: String, values: [String]?)]? {
+        let nodes: [(number: Int, name: String, account: String, values: [String]?)] = try sql.all(
             """
             SELECT nodes.id, nodes.label, coalesce(own.account, iif(nodes.label GLOB 'id:*', substr(nodes.label, 4),
                 (SELECT account FROM holders CROSS JOIN mentions holder ON holder.id = holders.mention
@@ -154,37 +192,7 @@ final class FollowCollection {
             WHERE nodes.id > ? ORDER BY nodes.id LIMIT ?
             """, lastNode, Self.rowsAtOnce / 8
         ) { row in try (row[0], row[1], row[2], (row[3] as [UInt8]?).map { try [String](encoded: $0) }) }
-        lastNode = nodes.last?.id ?? lastNode
-        guard nodes.isEmpty else { return nodes.map { ($0.name, $0.account, $0.values) } }
-        guard let start = declaredEdge else { return nil }
-        let edges: [(source: String, target: String)] = try edges(after: start)
-        var lastSource: String = start.source
-        for (source, target) in edges {
-            if source != lastSource { try addNode(source) }
-            try addNode(target)
-            lastSource = source
-        }
-        declaredEdge = edges.last
-        return []
-    }
-
-    private func addNode(_ label: String) throws { try sql.run("INSERT OR IGNORE INTO nodes(label) VALUES(?)", label) }
-
-    /// The next edges, in the order of their names.
-    func nextEdges() throws -> [(source: String, target: String)]? {
-        let edges: [(source: String, target: String)] = try edges(after: lastEdge)
-        lastEdge = edges.last ?? lastEdge
-        return edges.isEmpty ? nil : edges
-    }
-
-    private func edges(after last: (source: String, target: String)) throws -> [(source: String, target: String)] {
-        try sql.all(
-            """
-            SELECT source, target FROM edges WHERE (source, target) > (?, ?)
-                AND (NOT ? OR EXISTS(SELECT 1 FROM nodes WHERE label = source)
-                    AND EXISTS(SELECT 1 FROM nodes WHERE label = target))
-            ORDER BY source, target LIMIT ?
-            """, last.source, last.target, isClosed, Self.rowsAtOnce
-        ) { try ($0[0], $0[1]) }
+        lastNode = nodes.last?.number ?? lastNode
+        return nodes.isEmpty ? nil : nodes
     }
 }

@@ -18,8 +18,6 @@ package struct FollowGraph: Sendable {
     private static let leadingValues: Int = 3
     /// The attributes of every node.
     private static let answerAttributes: [AnswerColumn] = [.accountID, .verdict, .flags]
-    /// Pieces of lists that are read at a time: at most some ten thousand names.
-    static let piecesPerPage: Int = 32
 
     private let access: DatasetAccess
     private let lists: FollowFilter
@@ -99,6 +97,7 @@ package struct FollowGraph: Sendable {
         if hasSteps { try await addListStates(to: collection) }
         try await addFollows(to: collection)
         if hasSteps, format == .graphml { try await collection.steps.findDepths() }
+        if format == .graphml { try await collection.addUndeclaredNodes() }
 
         let writer = GraphWriter(format, attributes: attributes(with: own) + (hasSteps ? stepAttributes : []))
         let firstOwn: Int = firstOwnValue
@@ -117,9 +116,14 @@ package struct FollowGraph: Sendable {
             try await flush()
         }
         var count: Int = 0
-        while let edges = try collection.nextEdges() {
-            for edge in edges { writer.edge(from: edge.source, to: edge.target, into: &bytes) }
-            count += edges.count
+        var edges: FollowEdges = collection.edges(findsNumbers: false)
+        access.meter.begin(upTo: 1, units: collection.sources)
+        while let page = try await edges.next() {
+            for (source, targets) in page {
+                for target in targets { writer.edge(from: source.label, to: target.label, into: &bytes) }
+                count += targets.count
+            }
+            access.meter.advance(by: page.count)
             try await flush()
         }
         bytes += writer.footer
@@ -135,6 +139,7 @@ package struct FollowGraph: Sendable {
         try await addListStates(to: collection)
         try await addFollows(to: collection)
         try await collection.steps.findDepths()
+        try await collection.addUndeclaredNodes()
 
         let writer = NodeTableWriter(isCSV: asCSV)
         var bytes = writer.header
@@ -159,7 +164,7 @@ package struct FollowGraph: Sendable {
         let summary = try NetworkSummary(of: dataset, with: ownColumns(), in: folder)
         let counts: ExportCounts = try await declareRows(in: collection, values: summary.values)
         try await addFollows(to: collection)
-        return (try await summary.summarise(collection), counts)
+        return (try await summary.summarise(collection, showingOn: access.meter), counts)
     }
 
     private func declareRows(in collection: FollowCollection, values: (AnswerRow, AccountAnswer) -> [String])
@@ -171,7 +176,9 @@ package struct FollowGraph: Sendable {
             lists.asOf.map { dataset.terms?.firstAsked(question) ?? $0 <= $0 } ?? true
         }
         var rows = DatasetRows(of: dataset, asOf: lists.asOf, contacts: .omitted, with: access)
+        try await access.beginStage(upTo: 0.3, over: dataset)
         while let page = try await rows.next() {
+            try Task.checkCancellation()
             for (_, row) in page {
                 guard let answer = row.answer, !omits(answer) else { continue }
                 try collection.declare(answer, values: values(row, answer), lists: asked.filter(answer.hasList))
@@ -184,7 +191,9 @@ package struct FollowGraph: Sendable {
     private func declareAskedAccounts(in collection: FollowCollection, values: (AccountAnswer) -> [String]) async throws
     {
         guard lists.dataset == nil, !isWithin else { return }
+        access.meter.begin(upTo: 0.3, units: try await access.countOfLists())
         try await access.readAll(.askedAccounts(lists.service, asOf: lists.asOf), pageSize: CommonLimits.pageItems) {
+            access.meter.advance(by: $0.count)
             for answer in $0 { try collection.declare(answer, values: values(answer)) }
         }
     }
@@ -205,13 +214,13 @@ package struct FollowGraph: Sendable {
 
     /// Adds the follows. A dataset's graph uses only the lists that its rows count.
     private func addFollows(to collection: FollowCollection) async throws {
-        try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { pieces in
+        try await access.readFollows(lists, upTo: 0.55) { pieces in
             for piece in pieces where try lists.dataset == nil || collection.counts(piece) { try collection.add(piece) }
         }
         let finder = AccountFinder(access: access)
         try await finder.catchUp()
-        try await collection.addChecks(from: finder, asOf: lists.asOf, rowsDecide: lists.dataset != nil)
-        try await collection.resolve()
+        try await collection.addChecks(from: finder, asOf: lists.asOf, rowsDecide: lists.dataset != nil, upTo: 0.8)
+        try await collection.resolve(showingOn: access.meter, upTo: 0.9)
     }
 
     private var firstOwnValue: Int { Self.leadingValues + details.count }
@@ -258,5 +267,31 @@ package struct FollowGraph: Sendable {
             + (dataset?.hasDetails == true ? AnswerColumn.details : [])
             // Only the present members of each group are kept.
             + (dataset?.hasSeveralGroups == true && lists.asOf == nil ? [AnswerColumn.groups] : [])
+    }
+}
+
+extension DatasetAccess {
+    /// Pieces of lists that are read at a time: at most some ten thousand names.
+    private static let piecesPerPage: Int = 32
+
+    /// Passes on all lists, as a stage of ``meter``.
+    func readFollows(_ filter: FollowFilter, upTo end: Double, each: ([FollowPiece]) throws -> Void) async throws {
+        let dataset: DatasetProgress? = try await run(QueryCall.progress(of: filter.dataset.map { [$0] } ?? []))
+            .first?.flatMap(\.self)
+        meter.begin(upTo: end, units: min(dataset?.rows ?? .max, try await countOfLists()))
+        try await readAll(.follows(filter), pageSize: Self.piecesPerPage) {
+            try each($0)
+            meter.advance(by: $0.count)
+        }
+    }
+
+    /// About the number of lists that the cluster has.
+    fileprivate func countOfLists() async throws -> Int {
+        var count: Int = 0
+        for service in environment.registry()?.services ?? [] where service.direction != nil {
+            let counts: ShardCounts = try await run(QueryCall.counts(of: service.name))
+            count += counts.pending + counts.bucketed + counts.leased + counts.done
+        }
+        return count
     }
 }

@@ -22,6 +22,8 @@ final class NetworkSummary {
     private let columns: [Int]
     private let sql: StatementCache
     private var network = DatasetNetwork()
+    /// The followers that are counted and not yet written, by the label of the account that they follow.
+    private var followers: [String: (number: Int?, count: Int)] = [:]
 
     init(of record: DatasetRecord, with rule: GraphColumns, in folder: String) throws {
         self.record = record
@@ -30,10 +32,9 @@ final class NetworkSummary {
         sql = try .scratch(
             in: folder,
             tables: """
-                CREATE TABLE inside(id INTEGER PRIMARY KEY, name TEXT UNIQUE, account TEXT, cells BLOB,
-                    followedBy INTEGER DEFAULT 0, follows INTEGER DEFAULT 0);
+                CREATE TABLE inside(id INTEGER PRIMARY KEY, name TEXT, account TEXT, cells BLOB,
+                    followedBy INTEGER, follows INTEGER);
                 CREATE TABLE outside(name TEXT PRIMARY KEY, followedBy INTEGER) WITHOUT ROWID;
-                CREATE TABLE edges(source INTEGER, target INTEGER);
                 """)
     }
 
@@ -48,11 +49,11 @@ final class NetworkSummary {
     }
 
     /// - Parameter collection: resolved, with the ``values(of:_:)`` of the dataset's rows.
-    func summarise(_ collection: FollowCollection) async throws -> DatasetNetwork {
+    func summarise(_ collection: FollowCollection, showingOn meter: WorkMeter) async throws -> DatasetNetwork {
         network.title = record.title
-        while let nodes = try collection.nextNodes(), !nodes.isEmpty {
-            for case (let name, let account, let values?) in nodes {
-                try sql.run("INSERT INTO inside(name, account, cells) VALUES(?, ?, ?)", name, account, values.encoded())
+        while let nodes = try collection.nextNodes() {
+            for case (let number, let name, let account, let values?) in nodes {
+                try sql.run("INSERT INTO inside VALUES(?, ?, ?, ?, 0, 0)", number, name, account, values.encoded())
                 network.accounts += 1
                 let flags: Set<AnswerFlag> = Self.flags(in: values)
                 if !flags.isDisjoint(with: [.notChecked, .failed, .listSkipped, .unconfirmed]) {
@@ -64,30 +65,40 @@ final class NetworkSummary {
             }
             await Task.yield()
         }
-        while let edges = try collection.nextEdges() {
-            for edge in edges { try count(edge.source, following: edge.target) }
-            try Task.checkCancellation()
-            await Task.yield()
+        var edges: FollowEdges = collection.edges(findsNumbers: true)
+        meter.begin(upTo: 1, units: collection.sources)
+        while let page = try await edges.next() {
+            try page.forEach(count)
+            if followers.count > AccountDirectory.accountsInMemory { try writeFollowers() }
+            meter.advance(by: page.count)
         }
-        try chooseAccounts()
+        try writeFollowers()
+        try chooseAccounts(from: &edges)
         try rank()
         return network
     }
 
-    private func count(_ follower: String, following followed: String) throws {
-        guard let source: Int = try sql.value("SELECT id FROM inside WHERE name = ?", follower) else { return }
-        guard let target: Int = try sql.value("SELECT id FROM inside WHERE name = ?", followed) else {
-            try sql.run(
-                "INSERT INTO outside VALUES(?, 1) ON CONFLICT DO UPDATE SET followedBy = followedBy + 1", followed)
-            return
-        }
-        try sql.run("INSERT INTO edges VALUES(?, ?)", source, target)
-        try sql.run("UPDATE inside SET follows = follows + 1 WHERE id = ?", source)
-        try sql.run("UPDATE inside SET followedBy = followedBy + 1 WHERE id = ?", target)
-        network.follows += 1
+    private func count(_ follows: FollowEdges.Follows) throws {
+        guard let source = follows.source.number else { return }
+        for target in follows.targets { followers[target.label, default: (target.number, 0)].count += 1 }
+        let inside: Int = follows.targets.count { $0.number != nil }
+        try sql.run("UPDATE inside SET follows = ? WHERE id = ?", inside, source)
+        network.follows += inside
     }
 
-    private func chooseAccounts() throws {
+    private func writeFollowers() throws {
+        for (name, (number, count)) in exchange(&followers, with: [:]) {
+            if let number {
+                try sql.run("UPDATE inside SET followedBy = followedBy + ? WHERE id = ?", count, number)
+            } else {
+                try sql.run(
+                    "INSERT INTO outside VALUES(?1, ?2) ON CONFLICT DO UPDATE SET followedBy = followedBy + ?2", name,
+                    count)
+            }
+        }
+    }
+
+    private func chooseAccounts(from edges: inout FollowEdges) throws {
         let chosen: [(id: Int, account: DatasetNetwork.Account)] = try sql.all(
             "SELECT name, account, followedBy, cells, id FROM inside ORDER BY followedBy + follows DESC, id LIMIT ?",
             Self.drawnAccounts
@@ -105,14 +116,17 @@ final class NetworkSummary {
             node.cells = useful.compactMap { account.cells?[$0] }
             return node
         }
-        try chooseFollows(among: Dictionary(uniqueKeysWithValues: zip(chosen.map(\.id), 0...)))
+        try chooseFollows(among: Dictionary(uniqueKeysWithValues: zip(chosen.map(\.id), 0...)), from: &edges)
     }
 
     /// Chooses the follows to draw. If there are too many, it samples them evenly.
-    private func chooseFollows(among places: [Int: Int]) throws {
+    private func chooseFollows(among places: [Int: Int], from edges: inout FollowEdges) throws {
+        let names: [String] = network.nodes.map(\.name)
         func forEachPair(_ take: (Int, Int) -> Void) throws {
-            try sql.forEach("SELECT source, target FROM edges") { row in
-                if let source = places[try row[0]], let target = places[try row[1]] { take(source, target) }
+            for source in names.indices.sorted(by: { names[$0] < names[$1] }) {
+                for target in try edges.targets(of: names[source]) {
+                    if let place = target.number.flatMap({ places[$0] }) { take(source, place) }
+                }
             }
         }
         var all: Int = 0

@@ -12,10 +12,11 @@ extension Endpoints {
 
     var datasetViews: [Route] {
         [
-            Route(custom: ViewDataset.self, handler: view),
-            Route(ShowDatasetNetwork.self) { operation, call in
-                try await FollowGraph(of: pace(of: operation.name, call).record, with: access(call)).network()
-            },
+            jobs.long(Route(custom: ViewDataset.self, handler: view)),
+            jobs.long(
+                Route(ShowDatasetNetwork.self) { operation, call in
+                    try await FollowGraph(of: pace(of: operation.name, call).record, with: access(call)).network()
+                }),
             Route(ShowDatasetCurve.self) { try await pace(of: $0.name, $1).curve() },
             Route(ShowDatasetWaits.self) { try await pace(of: $0.name, $1).waits() },
         ]

@@ -22,7 +22,7 @@ extension Endpoints {
 
     package var datasets: [Route] {
         [
-            Route(custom: AddDataset.self, handler: add),
+            jobs.long(Route(custom: AddDataset.self, handler: add)),
             Route(PreviewDataset.self, handler: preview),
             Route(ListDatasets.self) { _, call in
                 let after = String(decoding: call.page.cursor ?? [], as: UTF8.self)
@@ -33,8 +33,13 @@ extension Endpoints {
                     nextCursor: hasMore ? records.last.map { Base64URL.encode($0.name.text.utf8) } : nil)
             },
             Route(ShowDataset.self) { try await summary(of: $0.name, $1, patiently: false) },
-            Route(custom: ExportDataset.self, handler: export),
+            jobs.long(Route(custom: ExportDataset.self, handler: export)),
             Route(custom: ListDatasetRows.self, handler: listRows),
+        ] + passes.map(jobs.long)
+    }
+
+    private var passes: [Route] {
+        [
             Route(custom: ExportDatasetGraph.self) { operation, call in
                 let format: GraphFormat = operation.format ?? .graphml
                 let record: DatasetRecord = try await pace(of: operation.name, call).record
@@ -68,8 +73,7 @@ extension Endpoints {
                 return try await summary(of: operation.name, call, patiently: true)
             },
             Route(RecheckDataset.self) { operation, call in
-                let record: DatasetRecord = try await access(call).record(named: operation.name)
-                let sum = try await access(call).recheck(record, olderThanSeconds: operation.olderThanSeconds)
+                let sum = try await access(call).recheck(operation.name, olderThanSeconds: operation.olderThanSeconds)
                 return .with { ($0.requeued, $0.running, $0.unsuitable) = (sum.requeued, sum.running, []) }
             }.withOptionalBody,
             Route(DeleteDataset.self) { operation, call in
@@ -80,7 +84,11 @@ extension Endpoints {
         ]
     }
 
-    func access(_ call: Call) -> DatasetAccess { environment.datasets(for: call.caller, stale: call.stale) }
+    func access(_ call: Call) -> DatasetAccess {
+        var access: DatasetAccess = environment.datasets(for: call.caller, stale: call.stale)
+        if let meter = call.meter { access.meter = meter }
+        return access
+    }
 
     private func requireNoRecords(in name: DatasetName, _ call: Call) async throws {
         let lost: [String] = try await access(call).recordsLost(with: access(call).record(named: name))
@@ -125,8 +133,13 @@ extension Endpoints {
         upload.contactedColumn = operation.contactedColumn
         upload.settings.group?.optedOut = operation.optedOut
         let stored: (hasReplaced: Bool, notes: ReadingNotes)
+        call.meter?.begin(upTo: 0.3, units: file.length ?? .max)
+        let pieces = file.bytes.map { piece in
+            call.meter?.advance(by: piece.count)
+            return piece
+        }
         do {
-            stored = try await upload.store(file.bytes, with: access(call))
+            stored = try await upload.store(pieces, with: access(call))
         } catch let error as TableError {
             throw HTTPProblem(error).closing()
         } catch let refusal as Refusal {

@@ -15,11 +15,13 @@ package struct Endpoints: Sendable {
     let gauges: StateGauges
     let clusterGauges: ClusterGauges
     let publicFigures: PublicFiguresCache
+    let jobs: NodeJobs
     let answerCopies = AnswerCopies()
     let authorityAnswer: LatestAnswer<AuthorityFacts> = LatestAnswer()
 
     package init(_ environment: HTTPEnvironment) {
         self.environment = environment
+        jobs = NodeJobs(scratchFolder: environment.scratchFolder)
         gauges = StateGauges(registry: environment.metrics)
         clusterGauges = ClusterGauges(registry: environment.metrics)
         publicFigures = PublicFiguresCache(environment)

@@ -8,7 +8,7 @@ import Values
 
 /// The export endpoint. It streams page by page and reads the next page only after writing the previous one.
 extension Endpoints {
-    var exports: [Route] { [Route(custom: Export.self, handler: export)] }
+    var exports: [Route] { [jobs.long(Route(custom: Export.self, handler: export))] }
 
     private func export(_ operation: Export, _ call: Call) async throws -> Answer {
         let format = operation.format ?? operation.what?.usualFormat ?? .ndjson

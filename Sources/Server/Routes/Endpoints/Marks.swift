@@ -12,7 +12,10 @@ extension Endpoints {
         [
             Route(MarkUsers.self, handler: mark),
             Route(RecheckUsers.self, handler: recheck),
-            Route(ShowJob.self) { try await status(of: $0.id, for: $1) },
+            Route(ShowJob.self) { operation, call in
+                if let own = try await jobs.status(of: operation.id, for: call) { return own }
+                return try await status(of: operation.id, for: call)
+            },
             Route(CountTasks.self, handler: count),
         ]
     }

@@ -59,7 +59,9 @@ extension Route.Body {
     /// - Parameter hold: reserves memory for the given total of bytes.
     package func read(_ request: IncomingRequest, hold: (Int) throws(HTTPProblem) -> Void) async throws -> ReadBody {
         let type = MediaType(request.head.contentType)
-        if isStream(type) { return .rows(RowStream(isNDJSON: type == .ndjson, chunks: request.body)) }
+        if isStream(type) {
+            return .rows(RowStream(isNDJSON: type == .ndjson, chunks: request.body, length: request.head.contentLength))
+        }
         var bytes: [UInt8] = []
         if isRead(of: request.head) {
             bytes.reserveCapacity(request.head.contentLength ?? 0)

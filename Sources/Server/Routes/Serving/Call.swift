@@ -28,6 +28,8 @@ package struct Call: Sendable {
     var timeOfDate: @Sendable (Timestamp) -> Timestamp = { $0 }
     /// Set if the call accepts stale data.
     var stale: StaleRead?
+    /// Set if the call is one of the ``NodeJobs``.
+    var meter: WorkMeter?
     private let performer: any CallPerforming
     private let nodeLogger: Logger
 
@@ -96,6 +98,8 @@ package struct RowStream: Sendable {
     /// Whether the sender named that format. Any other is detected from the bytes.
     package var isNDJSON: Bool
     package var chunks: RequestBody
+    /// In bytes, if the sender has stated it.
+    var length: Int?
 
     /// The body in pieces. It can be read once.
     package var bytes: AsyncMapSequence<RequestBody, [UInt8]> { chunks.map { Array(buffer: $0) } }

@@ -59,6 +59,7 @@ package struct HTTPEnvironment: Sendable {
     package var pauseDetector = PauseDetector()
     /// The long polls on this node, including forwarded ones.
     let longPolls = LongPolls()
+    let awaitedOrders: AwaitedOrders = AwaitedOrders()
     let proxyWatch: ProxyWatch = ProxyWatch()
     package let volunteerNews: VolunteerNews = VolunteerNews()
     package let grantMeter: GrantMeter = GrantMeter()
@@ -92,6 +93,7 @@ package struct HTTPEnvironment: Sendable {
         var node = DatasetAccess.Environment(
             performer: performer, now: now, registry: registry, scratchFolder: scratchFolder,
             hasOwnVolunteer: hasOwnVolunteer)
+        node.awaitedOrders = awaitedOrders
         node.proxyWarning = proxyWarning
         node.blueskyWarning = blueskyWarning
         return DatasetAccess(node, caller: caller, stale: stale)

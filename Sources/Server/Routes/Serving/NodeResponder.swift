@@ -1,3 +1,4 @@
+import API
 import Coordinator
 import Datasets
 import HTTPServer
@@ -7,6 +8,7 @@ import NIOHTTP1
 import Pages
 import ShardMessages
 import ShardStore
+import Tables
 import Values
 
 /// Answers a request: admits it from its head, finds the shard that it concerns, and then forwards its bytes or decodes
@@ -218,6 +220,10 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
         case StoreError.diskFull:
             note(failure: "\(error)", exchange)
             return Answer(.unavailable("The node's disk has no room for the temporary files of this call."))
+        case let error as TableError:
+            if error.isLocal { note(failure: "\(error)", exchange) }
+            let detail: String = "The file cannot be written: \(error)."
+            return Answer(error.isLocal ? .unavailable(detail) : HTTPProblem(slug: .conflict, detail: detail))
         case let error as JSONFieldError: return Answer(HTTPProblem(error))
         case is RequestAborted:
             // The connection has already answered.

@@ -166,23 +166,29 @@ struct BackPressureTests {
         }
     }
 
-    @Test("a streamed answer ends with its last chunk, or for HTTP/1.0 states its length")
+    @Test("a streamed answer ends with its caller's mark, or else states its length")
     func streams() async throws {
         try await TestServer.run { server in
             try await RawConnection.open(port: server.port) { connection in
                 let export = TestServer.request("GET", "/v1/export", token: StandInCoordinator.operatorToken)
-                try await connection.send(export + export.replacing("HTTP/1.1".utf8, with: "HTTP/1.0".utf8))
+                let mark = "0123456789abcdef"
+                let marked = TestServer.request(
+                    "GET", "/v1/export", token: StandInCoordinator.operatorToken, headers: ["Dmcheck-End-Mark: \(mark)"]
+                )
+                try await connection.send(marked + export + export.replacing("HTTP/1.1".utf8, with: "HTTP/1.0".utf8))
                 let chunked = try #require(try await connection.answer())
-                let plain = try #require(try await connection.answer())
                 #expect(chunked.header("Transfer-Encoding") == "chunked" && !chunked.closes)
-                #expect(plain.header("Transfer-Encoding") == nil && plain.closes)
-                #expect(!plain.body.isEmpty && plain.body == chunked.body)
-                #expect(plain.header("Content-Length") == String(plain.body.count))
+                for closes in [false, true] {
+                    let plain = try #require(try await connection.answer())
+                    #expect(plain.header("Transfer-Encoding") == nil && plain.closes == closes)
+                    #expect(!plain.body.isEmpty && plain.body + mark.utf8 == chunked.body)
+                    #expect(plain.header("Content-Length") == String(plain.body.count))
+                }
             }
         }
     }
 
-    @Test("for HTTP/1.0, a stream that fails is an error and not a short file")
+    @Test("I31: a stream that fails is an error and not a short file")
     func failingStream() async throws {
         let failing: Answer = .stream("text/plain") { write in
             try await write(Array("a row\n".utf8))
@@ -190,7 +196,7 @@ struct BackPressureTests {
         }
         try await TestServer.run(answers: ["/healthz": failing]) { server in
             try await RawConnection.open(port: server.port) { connection in
-                try await connection.send("GET /healthz HTTP/1.0\r\n\r\n")
+                try await connection.send(TestServer.request("GET", "/healthz"))
                 #expect(try await connection.answer()?.status == 503)
             }
         }

@@ -3,6 +3,7 @@
 import { ask, attempt, call, find, input, on, part, reveal, tell } from "./api.js";
 import { element, number } from "./common.js";
 import { renewOrganiser } from "./duties.js";
+import { callAsJob } from "./jobs.js";
 import { guardedControls, isInSight, leaveAfter, refresh } from "./live.js";
 import { isolated, reachNote } from "./words.js";
 
@@ -47,7 +48,8 @@ const actions = {
     const rows = `The rows and columns of “${title}” are erased for good, and its checking stops.`;
     const stays = "What is known about the accounts stays, and so does “do not contact” for those that were found.";
     if (!(await ask(`${rows} ${stays}`, "Delete"))) return;
-    const erase = (/** @type {boolean} */ isForced) => leaveAfter(() => call("DELETE", `${path}?force=${isForced}`), "/");
+    const erase = (/** @type {boolean} */ isForced) =>
+      leaveAfter(() => callAsJob("DELETE", `${path}?force=${isForced}`, undefined, "Erasing"), "/");
     await erase(false).catch(async error => {
       // Only the node can count all that would be lost, such as the refusals of rows that have no id yet.
       if (error.status !== 409) throw error;
@@ -63,7 +65,9 @@ export function enableButtons() {
     if (!(button instanceof HTMLElement)) return;
     const { call: line = "", action = "", subject = "", body: usual, question } = button.dataset;
     const [method, path] = line.split(" ");
-    const send = (/** @type {object | undefined} */ body = usual ? JSON.parse(usual) : undefined) => call(method, path, { body });
+    const isLong = /^\/v1\/datasets\/[^/]+(\/rechecks)?$/.test(path);
+    const send = (/** @type {object | undefined} */ body = usual ? JSON.parse(usual) : undefined) =>
+      isLong ? callAsJob(method, path, body, "Queueing the checks") : call(method, path, { body });
     attempt(async () => {
       if (question && !(await ask(question, button.textContent ?? ""))) return;
       await (action ? actions[action](send, isolated(subject), path) : send());

@@ -20,6 +20,12 @@ export class Problem extends Error {
   }
 }
 
+/** @param {Response} response @param {any} json Its body. @returns {Problem} */
+export function problemOf({ status }, json) {
+  if (status === 401) return new Problem(401, "Your session has ended. Please sign in again.");
+  return new Problem(status, json?.detail ?? `The node answered ${status}.`, json?.field, json?.reasons);
+}
+
 /** The node takes a plus sign for a blank only in some parameters. @param {URLSearchParams} query @returns {string} */
 export const queryText = query => String(query).replaceAll("+", "%20");
 
@@ -60,8 +66,7 @@ export async function call(method, path, { body, signal, token } = {}) {
   if (body) headers.set("Content-Type", body instanceof Blob ? "application/octet-stream" : "application/json");
   const { response, json } = await send(path, { method, headers, signal, body: body instanceof Blob ? body : JSON.stringify(body) });
   signal?.throwIfAborted();
-  if (response.status === 401 && !token) throw new Problem(401, "Your session has ended. Please sign in again.");
-  if (!response.ok) throw new Problem(response.status, json?.detail ?? `The node answered ${response.status}.`, json?.field, json?.reasons);
+  if (!response.ok) throw problemOf(response, json);
   if (json === null && response.status !== 204) throw new Problem(0, "The node's answer was cut short.");
   return json;
 }

@@ -1,7 +1,8 @@
 // What the last check of a dataset has found changed, and the schedule of further checks.
 
-import { call, find, on, Problem, tell, textTable } from "./api.js";
+import { find, on, Problem, tell, textTable } from "./api.js";
 import { element } from "./common.js";
+import { asJob, callAsJob, fetchFile } from "./jobs.js";
 import { refresh } from "./live.js";
 import { beginUnlessLarge, follow } from "./progress.js";
 import { counted, verdictWords } from "./words.js";
@@ -29,11 +30,14 @@ const kinds = {
   unfollow: { count: ["unfollow", "unfollows"], row: ({ from, to }) => [from, `No longer follows ${to}`] },
 };
 
-/** Reads line by line, since there can be millions. @param {string} path @param {(change: Change) => void} take @returns {Promise<void>} */
-async function readChanges(path, take) {
+/**
+ * Reads line by line, since there can be millions.
+ * @param {string} path @param {((text: string) => void)} say @param {(change: Change) => void} take @returns {Promise<void>}
+ */
+async function readChanges(path, say, take) {
   const failure = new Problem(0, "The changes cannot be read right now.");
-  const response = await fetch(`${path}/changes?format=ndjson`).catch(() => null);
-  if (!response?.ok || !response.body) throw failure;
+  const response = await asJob(`${path}/changes?format=ndjson`, fetchFile, "Looking for changes", say).catch(() => null);
+  if (!response?.body) throw failure;
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {
     const { done, value } = await reader.read().catch(() => Promise.reject(failure));
@@ -50,7 +54,9 @@ export function enableChanges(place) {
   const say = (/** @type {string} */ text) => place.replaceChildren(element("p", {}, text));
   async function read() {
     const found = Object.entries(kinds).map(([kind, words]) => ({ kind, words, count: 0, rows: /** @type {string[][]} */ ([]) }));
-    await readChanges(path, change => {
+    // What was found before stays until the next reading has ended.
+    const sayProgress = (/** @type {string} */ text) => place.querySelector("table") ?? say(text);
+    await readChanges(path, sayProgress, change => {
       const group = found.find(({ kind }) => kind === change.change);
       if (group && group.count++ < changesShown) group.rows.push(group.words.row(change));
     });
@@ -77,7 +83,7 @@ export function enableChanges(place) {
 export function enableSchedule(form) {
   on(form, "submit", async () => {
     const everySeconds = Number(find("every", HTMLSelectElement).value);
-    await call("PATCH", form.dataset.path ?? "", { body: { everySeconds } });
+    await callAsJob("PATCH", form.dataset.path ?? "", { everySeconds }, "Changing the schedule");
     tell(everySeconds > 0 ? "The checks are scheduled." : "No check is scheduled.", "done");
     await refresh();
   });

@@ -6,6 +6,7 @@ import { enableChanges, enableSchedule } from "./changes.js";
 import { enableChecking } from "./checking.js";
 import { ignoreSecondClicks } from "./common.js";
 import { enableBackup, enableNewOrganiser, enableRemoval } from "./duties.js";
+import { enableDownloads } from "./jobs.js";
 import { keepUpToDate } from "./live.js";
 import { enableNetwork } from "./network.js";
 import { enableSenders } from "./senders.js";
@@ -44,6 +45,7 @@ enableParts();
 document.addEventListener("refreshed", enableParts);
 for (const link of document.querySelectorAll("nav a")) if (link.getAttribute("href") === location.pathname) link.ariaCurrent = "page";
 enableButtons();
+enableDownloads();
 // People press the excepted ones several times on purpose.
 ignoreSecondClicks("button:not(#earlier, #later, #zoom-in, #zoom-out, th button), input[data-id], #rows a");
 guardAgainstSpaceBar();

@@ -1,6 +1,7 @@
 // "Check my followers" on a later visit: it finds the dataset of the earlier one, and checks that again.
 
 import { ask, call } from "./api.js";
+import { callAsJob } from "./jobs.js";
 import { counted, isolated } from "./words.js";
 
 /** @typedef {{ name: string, title: string, source?: string, sources?: string[], from?: string[], fromIDs?: string[], contacted?: number }} Dataset */
@@ -35,12 +36,12 @@ export async function checkFollowersAgain(address, [owner, ...others]) {
   if (lacking(dataset).length > 0) {
     // A name may have passed to somebody else.
     const present = (dataset.fromIDs?.length === dataset.from?.length ? dataset.fromIDs : dataset.from) ?? [];
-    await call("PATCH", path, { body: { from: [...present, ...lacking(dataset)].join(",") } });
+    await callAsJob("PATCH", path, { from: [...present, ...lacking(dataset)].join(",") }, "Changing the senders");
   }
   const onX = (await call("GET", `${path}/waits`)).byPlatform.x;
   const isWanted =
     !onX ||
     (await ask(`“${isolated(dataset.title)}” also has ${counted(onX, "account")} on X, where each check costs money.`, "Check again"));
-  if (isWanted) await call("POST", `${path}/rechecks`, { body: {} });
+  if (isWanted) await callAsJob("POST", `${path}/rechecks`, {}, "Queueing the checks");
   return dataset.name;
 }

@@ -1,6 +1,6 @@
 // Feeds the picture of a dataset's network.
 
-import { call } from "./api.js";
+import { callAsJob } from "./jobs.js";
 import { Picture } from "./picture.js";
 import { beginUnlessLarge, follow } from "./progress.js";
 
@@ -12,7 +12,8 @@ export function enableNetwork(place) {
   beginUnlessLarge(place, "Draw the network", () => {
     const picture = new Picture(place, `${place.dataset.name}-follows`);
     picture.say("Drawing…");
-    const read = async () => picture.show(await call("GET", `${place.dataset.path}/network`));
-    follow(read, text => picture.say(text), restSeconds);
+    const say = (/** @type {string} */ text) => picture.say(text);
+    const read = async () => picture.show(await callAsJob("GET", `${place.dataset.path}/network`, undefined, "Drawing", say));
+    follow(read, say, restSeconds);
   });
 }

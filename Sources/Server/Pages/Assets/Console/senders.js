@@ -1,7 +1,8 @@
 // The question "Who will write?": its answer is remembered in the browser, and can be changed on a dataset's page.
 
-import { call, input, on, part } from "./api.js";
+import { input, on, part } from "./api.js";
 import { stored } from "./common.js";
+import { callAsJob } from "./jobs.js";
 import { prepareToLeave } from "./private.js";
 
 const remembered = stored("localStorage", "dmcheck.senders");
@@ -27,7 +28,7 @@ export function enableSenders(form) {
     input("senders").focus();
   });
   on(form, "submit", async () => {
-    await call("PATCH", form.dataset.path ?? "", { body: { from: typedSenders().join(",") || "none" } });
+    await callAsJob("PATCH", form.dataset.path ?? "", { from: typedSenders().join(",") || "none" }, "Changing the senders");
     await prepareToLeave();
     // The view in the address may name columns that are gone now. A reload lets the tab go on checking.
     history.replaceState(null, "", location.pathname);

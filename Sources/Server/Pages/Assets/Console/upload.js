@@ -5,6 +5,7 @@ import { isAskedToCheck } from "./checking.js";
 import { element, number } from "./common.js";
 import { allDatasets, checkFollowersAgain } from "./followers.js";
 import { actorIn, groupReader, readPasted } from "./group.js";
+import { callAsJob } from "./jobs.js";
 import { prepareToLeave } from "./private.js";
 import { rememberSenders, typedSenders } from "./senders.js";
 import { counted, isolated } from "./words.js";
@@ -340,7 +341,8 @@ class UploadForm {
       // Without the titles, a volunteer looks them up.
       if (queryText(options).length > longestQuery) options.delete("sourceTitles");
       const name = replaces || (await freeName(input("title").value));
-      await call("PUT", `/v1/datasets/${name}?${queryText(options)}`, { body: file });
+      const say = (/** @type {string} */ text) => this.#say(text, "waiting");
+      await callAsJob("PUT", `/v1/datasets/${name}?${queryText(options)}`, file, "Adding the rows", say);
       await this.#open(name, this.#hasBluesky);
     } catch (error) {
       // The preview has seen only the beginning of a large file.
