@@ -96,6 +96,7 @@ class Measurement:
         yield "job: accounts, with their import", count / (time.monotonic() - began), "a second", None
         yield "job: slowest call of the operator", slowest, "s", None
         yield "job: answers of 504", events[504], "", 0
+        yield "job: calls on a lease that has ended", events[410], "", None
         yield "job: elections", await cluster.terms() - terms, "", 0
         states = (await cluster.get("/v1/stats"))["clientsByState"]
         yield "job: clients that are punished", states.get("throttled", 0) + states.get("quarantined", 0), "", 0

@@ -14,6 +14,7 @@ import ssl
 import time
 import zlib
 from collections import Counter
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -150,6 +151,13 @@ class Tab:
 
     async def finish(self, lease: dict[str, Any]) -> None:
         names, renewed_at = [user["screenName"] for user in lease["users"]], time.monotonic()
+
+        async def keep_lease() -> None:
+            nonlocal renewed_at
+            if time.monotonic() - renewed_at > LEASE_SECONDS / 4:
+                renewed_at = time.monotonic()
+                await self.call("POST", f"leases/{lease['id']}/renew")
+
         self.crowd.events["held twice"] += len(self.crowd.held.intersection(names))
         self.crowd.events["shown again"] += len(self.shown.intersection(names))
         self.crowd.held.update(names)
@@ -157,19 +165,20 @@ class Tab:
         for start in range(0, len(names), USERS_PER_REPORT):
             results = [{"screenName": name, "verdict": verdict_on(name)} for name in names[start:start + USERS_PER_REPORT]]
             await asyncio.sleep(len(results) / USERS_PER_SECOND)
-            if time.monotonic() - renewed_at > LEASE_SECONDS / 4:
-                renewed_at = time.monotonic()
-                await self.call("POST", f"leases/{lease['id']}/renew")
             # Another tab may get these accounts for a confirmation before the receipt arrives.
             self.crowd.held.difference_update(result["screenName"] for result in results)
-            await self.call("POST", f"leases/{lease['id']}/results", {"results": results})
+            await self.call("POST", f"leases/{lease['id']}/results", {"results": results}, before_each_try=keep_lease)
             self.lively_until = time.monotonic() + LIVELY_SECONDS
             self.crowd.events["look-ups"] += len(results)
 
-    async def call(self, method: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
+    async def call(
+        self, method: str, path: str, body: dict[str, Any] | None = None, before_each_try: Callable[[], Awaitable[None]] | None = None
+    ) -> dict[str, Any]:
         """Repeats the call until it is answered or refused."""
         failures = 0
         while True:
+            if before_each_try:
+                await before_each_try()
             is_answered, answer, _ = await self.attempt(method, f"/v1/{path}", body)
             if is_answered:
                 return answer
