@@ -92,6 +92,8 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
 
     /// Notes the results with which a client waits alone, so that the next steps accept them.
     func clearWaitingResults(of client: ClientID, in services: [ServiceName], isFlawless: Bool) throws {
+        let alone: Set<TaskKey> = Set(trust.confirmations.buckets(ofOnly: client))
+        guard !alone.isEmpty else { return }
         let services: [ServiceName] = services.filter {
             Pacing(of: $0, stores: stores)?.isAmongCamps(trust.statuses.crew(of: $0)) == false
                 || isFlawless && trust.statuses.samplesNewcomers(in: $0)
@@ -100,11 +102,9 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
         for queue in queues.all where queue.role == .held && services.contains(queue.service) {
             // A client that regains its trust must still pass the spot checks from before.
             let keepsSpotChecks: Bool = Pacing(of: queue.service, stores: stores) != nil
-            for entry in buckets.ready[queue.id]?.entries ?? [] {
-                guard let voters = trust.confirmations.voters[entry.first], voters.all.map(\.client) == [client] else {
-                    continue
-                }
-                if !(keepsSpotChecks && voters.isSpotCheck) { own.append(entry.first) }
+            for entry in buckets.ready[queue.id]?.entries ?? [] where alone.contains(entry.first) {
+                let isSpotCheck: Bool = trust.confirmations.voters[entry.first]?.isSpotCheck == true
+                if !(keepsSpotChecks && isSpotCheck) { own.append(entry.first) }
             }
         }
         if !own.isEmpty { try trust.setCleared(trust.cleared + own) }

@@ -16,15 +16,15 @@ final class Confirmations {
 
     /// By the first task of the held bucket.
     private(set) var voters: [TaskKey: Voters] = [:]
-    /// The held buckets with an open sample, by their newcomer.
-    private var sampled: [ClientID: Set<TaskKey>] = [:]
+    /// The held buckets that have the results of only one client.
+    private var alone: [ClientID: [TaskKey]] = [:]
     private let sql: StatementCache
 
     init(_ sql: StatementCache) throws {
         self.sql = sql
         try sql.forEach("SELECT first, voters FROM held_buckets") { try voters[$0[0]] = $0.record(1) as Voters }
-        for (bucket, found) in voters where found.hasOpenSample {
-            for voter in found.all { sampled[voter.client, default: []].insert(bucket) }
+        for (bucket, found) in voters where found.all.count == 1 {
+            alone[found.all[0].client, default: []].append(bucket)
         }
     }
 
@@ -60,19 +60,19 @@ final class Confirmations {
     func add(_ found: Voters, of bucket: TaskKey) throws {
         try sql.run("INSERT INTO held_buckets VALUES(?, ?)", bucket, found.encoded())
         voters[bucket] = found
+        if found.all.count == 1 { alone[found.all[0].client, default: []].append(bucket) }
     }
+
+    /// The held buckets on which only this client has reported, in no order.
+    func buckets(ofOnly client: ClientID) -> [TaskKey] { alone[client] ?? [] }
 
     func makeSpotCheck(_ bucket: TaskKey) throws { try update(bucket) { $0.isSpotCheck = true } }
 
-    func sampleTaken(from bucket: TaskKey) throws {
-        guard let client = voters[bucket]?.all.first?.client else { return }
-        try update(bucket) { $0.hasOpenSample = true }
-        sampled[client, default: []].insert(bucket)
-    }
+    func sampleTaken(from bucket: TaskKey) throws { try update(bucket) { $0.hasOpenSample = true } }
 
     /// Somebody has reported on results of this client.
     func sampleReturned(of client: ClientID) throws {
-        for bucket in sampled.removeValue(forKey: client)?.sorted() ?? [] {
+        for bucket in buckets(ofOnly: client).sorted() where voters[bucket]?.hasOpenSample == true {
             try update(bucket) { $0.hasOpenSample = false }
         }
     }
@@ -87,8 +87,9 @@ final class Confirmations {
 
     func bucketClosed(_ bucket: TaskKey) throws {
         guard let closed = voters.removeValue(forKey: bucket) else { return }
-        for voter in closed.all where sampled[voter.client]?.remove(bucket) != nil {
-            if sampled[voter.client]?.isEmpty == true { sampled[voter.client] = nil }
+        if closed.all.count == 1, case let client = closed.all[0].client {
+            let left: [TaskKey] = buckets(ofOnly: client).filter { $0 != bucket }
+            alone[client] = left.isEmpty ? nil : left
         }
         try sql.run("DELETE FROM held_buckets WHERE first = ?", bucket)
     }
