@@ -14,6 +14,7 @@ struct AccountWalk: PackedRecord {
 
     init(expecting accounts: Int) { expected = accounts }
 
+    var accountsLeft: Int { expected - seen }
     var thousandths: Int { min(999, 1000 * seen / max(1, expected)) }
 
     /// The next uids. After the last, the walk is `nil`.

@@ -7,8 +7,10 @@ struct DatasetErasure: UsesUsers, UsesDatasets {
 
     private var tables: DatasetTables { datasets.tables }
 
+    /// The shortest erasure goes first, so that a small dataset does not wait for a large one.
     func step() throws {
-        if let part = datasets.erasingParts.first { try step(in: part) }
+        let part: DatasetPart? = datasets.erasingParts.min { $0.walk?.accountsLeft ?? 0 < $1.walk?.accountsLeft ?? 0 }
+        if let part { try step(in: part) }
     }
 
     /// Drops the dataset, unless the shard has, and says how far its erasure is.

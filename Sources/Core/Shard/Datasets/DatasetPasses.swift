@@ -104,8 +104,13 @@ struct DatasetPasses: UsesUsers, UsesDatasets {
 
     var hasWork: Bool { datasets.isInUse && datasets.wholeParts.contains { $0.pass?.nextRow != nil } }
 
+    /// The shortest pass goes first, so that a small dataset does not wait for a large one. In old logs, the oldest does.
     func step() throws {
-        if let part = datasets.wholeParts.first(where: { $0.pass?.nextRow != nil }) { try step(in: part) }
+        func length(_ part: DatasetPart) -> Int {
+            context.version.includes(.endingWaits) ? part.walk?.accountsLeft ?? part.progress.rows : 0
+        }
+        let passing: [DatasetPart] = datasets.wholeParts.filter { $0.pass?.nextRow != nil }
+        if let part = passing.min(by: { length($0) < length($1) }) { try step(in: part) }
     }
 
     /// How far a dataset's pass is. After its end, it has the counts of the whole pass.

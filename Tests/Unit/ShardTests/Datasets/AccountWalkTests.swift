@@ -46,6 +46,26 @@ struct AccountWalkTests {
         #expect(try shards.standings(record.id) == [0, 0, 650])
     }
 
+    @Test("I31: a small dataset does not wait for a large one")
+    func I31_smallFirst() throws {
+        let small = try shards.addDataset(
+            ["user3"], as: "small", under: DatasetChange(questions: [.dm]), replacing: nil)
+        let passes = try [record, small].map { dataset in
+            var (terms, change) = (try #require(dataset.terms), DatasetChange())
+            change.recheckUpTo = shards.now
+            terms.apply(change, at: shards.now)
+            return DatasetCommand.pass(dataset.id, terms)
+        }
+        try shards.step(passes[0])
+        #expect(try follow(passes[1]).progress == [0])
+        #expect(try shards.step(passes[0]).next == 0)
+
+        for dataset in [record, small] { try shards.step(.remove(dataset.name)) }
+        try shards.step(.erase(record.id))
+        _ = try follow(.erase(small.id))
+        #expect(try shards.step(.erase(record.id)).next == 0)
+    }
+
     @Test("I31: an erasure leaves nothing, and keeps another dataset of the same accounts")
     func I31_erasure() throws {
         let other = try shards.addDataset(["user2", "user3"], as: "others")
