@@ -2,10 +2,12 @@ import ShardStore
 
 /// The buckets, by the key of their first task.
 final class BucketsTable {
+    private static let keptBuckets: Int = 12
+
     private let sql: StatementCache
     private let queues: TaskQueues
-    /// Each queue's last result of ``bucket(containing:)``, until a bucket is written. Neighbouring rows usually share
-    /// their buckets.
+    /// The last results of ``bucket(containing:)``, until a bucket is written. Neighbouring users usually share the buckets
+    /// of their last checks.
     private var lastFound: [Bucket] = []
     /// Increases whenever a stored bucket changes, for caches. A new bucket changes none: a split saves the old one too.
     private(set) var version: Int = 0
@@ -54,11 +56,13 @@ final class BucketsTable {
 
     /// The bucket that contains a task; `nil` if the task is not in a bucket yet.
     func bucket(containing key: TaskKey) throws -> Bucket? {
-        if let known = lastFound.first(where: { $0.position(of: key) != nil }) { return known }
+        if let place = lastFound.indices.last(where: { lastFound[$0].position(of: key) != nil }) {
+            return lastFound[place]
+        }
         let found: Bucket? = try sql.first(
             "SELECT * FROM buckets WHERE first <= ? ORDER BY first DESC LIMIT 1", key, read: bucket)
         guard let found, found.position(of: key) != nil else { return nil }
-        lastFound.removeAll { $0.queue == key.queue }
+        if lastFound.count == Self.keptBuckets { lastFound.removeFirst() }
         lastFound.append(found)
         return found
     }

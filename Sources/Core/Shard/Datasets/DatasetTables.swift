@@ -358,10 +358,11 @@ struct FiguresTable {
             "SELECT figures FROM dataset_figures WHERE dataset = ? AND uid = ?", id, uid
         ) { try $0.record(0) }
         guard figures != stored ?? AccountFigures() else { return figures }
-        try sql.run("DELETE FROM dataset_figures WHERE dataset = ? AND uid = ?", id, uid)
-        if figures != AccountFigures() {
+        if figures == AccountFigures() {
+            try sql.run("DELETE FROM dataset_figures WHERE dataset = ? AND uid = ?", id, uid)
+        } else {
             try sql.run(
-                "INSERT INTO dataset_figures VALUES(?, ?, ?, ?)", id, uid, figures.oldestReused, figures.encoded())
+                "REPLACE INTO dataset_figures VALUES(?, ?, ?, ?)", id, uid, figures.oldestReused, figures.encoded())
         }
         return stored ?? AccountFigures()
     }

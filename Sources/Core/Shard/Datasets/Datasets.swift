@@ -259,18 +259,24 @@ final class Datasets {
     private func setFigures(_ new: AccountFigures, of uid: Int64, in id: DatasetID) throws {
         guard context.version.includes(.jobs) else { return }
         let old = try figures.replace(by: new, of: uid, in: id)
-        guard old != new, var part = unlessDropped(id) else { return }
-        var sum: AccountFigures = part.figures ?? AccountFigures()
-        sum.count(old, times: -1)
-        sum.count(new, times: 1)
-        part.figures = sum
-        save(part)
+        guard old != new else { return }
+        change(id) { part in
+            var sum: AccountFigures = part.figures ?? AccountFigures()
+            sum.count(old, times: -1)
+            sum.count(new, times: 1)
+            part.figures = sum
+        }
     }
 
-    private func changeProgress(of id: DatasetID, _ change: (inout DatasetProgress) -> Void) {
-        guard var part = unlessDropped(id) else { return }
-        change(&part.progress)
-        save(part)
+    private func changeProgress(of id: DatasetID, _ body: (inout DatasetProgress) -> Void) {
+        change(id) { body(&$0.progress) }
+    }
+
+    /// Changes a part in place, unless it is dropped. A copy for each account would copy all its counts.
+    private func change(_ id: DatasetID, _ body: (inout DatasetPart) -> Void) {
+        guard let place = parts.index(forKey: id), !parts.values[place].isDropped else { return }
+        body(&parts.values[place])
+        changedParts.insert(id)
     }
 
     // MARK: Who has asked for a task

@@ -30,12 +30,6 @@ extension ShardContext {
         let length = Int64(max(1, settings(service).epochSeconds)) * 1000
         return Timestamp(milliseconds: now.milliseconds - now.milliseconds % length)
     }
-
-    func service(answering question: Question, on platform: Platform) -> Service? {
-        self.service(question.service(on: platform)).flatMap {
-            $0.platform == platform && question.isAnswered(by: $0) ? $0 : nil
-        }
-    }
 }
 
 extension ShardContext {

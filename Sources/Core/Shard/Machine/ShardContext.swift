@@ -35,6 +35,8 @@ final class ShardContext {
     /// For each service, the others whose lists can bring it tasks, directly or through further services.
     private(set) var feeders: [ServiceName: [ServiceName]] = [:]
     private var services: [ServiceName: Service] = [:]
+    /// The built-in services. They are needed several times for each row of a dataset.
+    private var answering: [(question: Question, platform: Platform, service: Service)] = []
     private var downtime = Downtime()
     private var timeChanged = false
     private var credentialChanges: [CredentialChange] = []
@@ -59,6 +61,9 @@ final class ShardContext {
         version = VersionInForce(number: configuration.stateVersion)
         services = Dictionary(uniqueKeysWithValues: configuration.services.map { ($0.name, $0) })
         otherServices = configuration.services.filter { Question(answeredBy: $0) == nil }
+        answering = configuration.services.compactMap { service in
+            Question(answeredBy: service).map { ($0, service.platform, service) }
+        }
         feeders = [:]
         for source in configuration.services where source.state != .revoked {
             for target in configuration.services.fed(by: source.name) where target != source.name {
@@ -126,6 +131,11 @@ final class ShardContext {
 
     /// The service of that name, whatever its state.
     func service(_ name: ServiceName) -> Service? { services[name] }
+
+    func service(answering question: Question, on platform: Platform) -> Service? {
+        answering.indices.first { answering[$0].question == question && answering[$0].platform == platform }
+            .map { answering[$0].service }
+    }
 
     /// Programs of state version 1 keep no history. A service for Bluesky arrives with version 2, at the same log entry on
     /// every replica, so the replicas stay equal during an upgrade.

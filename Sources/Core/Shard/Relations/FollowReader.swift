@@ -11,6 +11,7 @@ struct FollowReader {
     private var cursor: FollowCursor
     private var pieces: [FollowPiece] = []
     private var rowsRead: Int = 0
+    private var directions: [ServiceName: Question?] = [:]
 
     init(_ filter: FollowFilter, _ page: Page, in source: ListSource, datasets: Datasets) {
         self.datasets = datasets
@@ -29,12 +30,19 @@ struct FollowReader {
         return Listing(items: pieces, next: nil)
     }
 
+    /// Finding it in a service's name takes longer than reading a short list.
+    private mutating func direction(of service: Service) -> Question? {
+        if let known = directions[service.name] { return known }
+        directions[service.name] = .some(service.direction)
+        return service.direction
+    }
+
     private var mayReadMore: Bool { rowsRead < Limits.relationsPerScan && pieces.count < limit }
 
     /// Returns whether it came to the end of the owner's list.
     private mutating func read(_ owner: ListOwner) throws -> Bool {
         rowsRead += 1
-        guard owner.lists > 0, let service = source.graph.service(of: owner.id), let direction = service.direction,
+        guard owner.lists > 0, let service = source.graph.service(of: owner.id), let direction = direction(of: service),
             filter.service.map({ $0 == service.name }) ?? true,
             try filter.dataset.map({ try isAsked(owner, of: service, in: $0) }) ?? true,
             let history = try ListHistory(owner, in: source)
@@ -67,7 +75,7 @@ struct FollowReader {
             pieces.append(piece)
             rowsRead += (1 + history.checksRead) * Limits.rowsPerListHistory
         }
-        while let chunk = try source.graph.relations.chunk(of: owner, from: cursor.chunk) {
+        while cursor.chunk < owner.chunks, let chunk = try source.graph.relations.chunk(of: owner, from: cursor.chunk) {
             guard mayReadMore else { return false }
             for entry in chunk.entries { try add(entry, to: &piece, history) }
             rowsRead += chunk.entries.count

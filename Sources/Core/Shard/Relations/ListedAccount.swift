@@ -58,11 +58,15 @@ extension ListHistory {
 
     /// The account's name in the latest valid list up to `last`, and the number of that list.
     func name(of other: ListedAccount, upTo last: Int = .max - 1) throws -> (name: ScreenName, list: Int)? {
+        if other.forms.count == 1 {
+            let run: Range<Int>? = other.forms[0].lists.runs.last { $0.lowerBound <= last }
+            return other.forms[0].name.map { ($0, run.map { min($0.upperBound - 1, last) } ?? 0) }
+        }
         let named: [(name: ScreenName, lists: ListSet)] = other.forms.compactMap { form in
             form.name.map { ($0, form.lists.within(0..<last + 1)) }
         }
         let counting: [(name: ScreenName, list: Int)] = try named.compactMap { name, lists in
-            try lists.numbers.last { try other.forms.count == 1 || counts($0) }.map { (name, $0) }
+            try lists.numbers.last(where: counts).map { (name, $0) }
         }
         // The relations of a reverted list stay in the history, under the names that it gave.
         return counting.max { $0.list < $1.list } ?? named.last.map { ($0.name, 0) }

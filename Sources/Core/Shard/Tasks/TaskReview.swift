@@ -43,7 +43,9 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, Us
         let mayWait: Bool = reviews.allSatisfy { $0.value == .task }
         var unwanted: [(task: TaskStatus, user: UserRow)] = []
         for (id, scope) in reviews {
-            guard let check = try reasons.latestCheck(of: id) else { continue }
+            guard try scope > .task || mayHaveWork(about: id), let check = try reasons.latestCheck(of: id) else {
+                continue
+            }
             if scope >= .result {
                 try Discovery(stores: stores).follow(check, again: scope == .path)
                 try unparkIfNotStopped(check)
@@ -64,6 +66,14 @@ struct TaskReview: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, Us
         }
         try withdrawAndRecount(unwanted)
         try readings.finish()
+    }
+
+    /// A task that has ended and is not counted needs no reason. Finding that out takes no look at the results.
+    private func mayHaveWork(about id: OwnerID) throws -> Bool {
+        guard let service = graph.service(of: id), let user = try users.find(uid: id.uid) else { return false }
+        if let question = Question(answeredBy: service), user.marks.contains(.onlyForDatasets(question)) { return true }
+        return try tasks.latest(of: user, service: service.name).map { try tasks.status(of: $0).outcome.isWaiting }
+            ?? false
     }
 
     /// Has the user's task for a dataset's question reviewed.

@@ -54,10 +54,13 @@ struct Quorum {
         replaceVote(by: observation)
         let row = observation.row
         guard !row.isConditional, !row.ignored.contains(observation.client) else { return nil }
-        let agreeing = votes.filter {
-            !$0.row.isConditional && ($0.row.agrees(with: row) || $0.yields(to: observation))
-                && !row.ignored.contains($0.client)
-        }
+        let agreeing =
+            votes.count == 1
+            ? votes
+            : votes.filter {
+                !$0.row.isConditional && ($0.row.agrees(with: row) || $0.yields(to: observation))
+                    && !row.ignored.contains($0.client)
+            }
         return row.isFinal || agreeing.count >= max(redundancy, row.needsSecond ? 2 : 1) ? agreeing : nil
     }
 

@@ -128,7 +128,7 @@ private struct DecisionReader {
     /// The decisions of the last check that was read and that ``next()`` has not returned, oldest first.
     private var pending: [Observation] = []
     /// The tasks that were read since `streak` was brought up to date.
-    private var passed: Set<TaskKey> = []
+    private var passed: [TaskKey] = []
     /// The streak of the last check that was read. The outer `nil` means that it was not looked up yet.
     private var streak: Streaks.Streak??
     private var lastReturned: Observation?
@@ -170,7 +170,7 @@ private struct DecisionReader {
 
     private mutating func notePassing(_ check: Check) {
         guard !isAtEnd else { return }
-        for task in check.tasks { passed.insert(task.key) }
+        for task in check.tasks { passed.append(task.key) }
     }
 
     private func decisions(of check: Check) -> [Observation] {

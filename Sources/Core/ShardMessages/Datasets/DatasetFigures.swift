@@ -22,10 +22,12 @@ package struct Coverage: Hashable, Sendable, PackedRecord {
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         var coverage = Self()
-        for path in [\Self.read, \.expected, \.hidden, \.skippedLists] {
-            coverage[keyPath: path] = try coder.next { $0[keyPath: path] }
-            try coder.require(coverage[keyPath: path] < 1 << 52, "coverage")
-        }
+        coverage.read = try coder.next(\.read)
+        coverage.expected = try coder.next(\.expected)
+        coverage.hidden = try coder.next(\.hidden)
+        coverage.skippedLists = try coder.next(\.skippedLists)
+        let largest: Int = max(coverage.read, coverage.expected, coverage.hidden, coverage.skippedLists)
+        try coder.require(largest < 1 << 52, "coverage")
         return coverage
     }
 }

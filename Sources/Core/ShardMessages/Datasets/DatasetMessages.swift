@@ -24,8 +24,7 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
     case adopt(DatasetID, [Question], Lane)
     /// Rechecks the accounts whose last check is older than a time, beginning at the row `from`.
     case recheck(DatasetID, olderThan: Timestamp, from: Int)
-    /// Erases one batch of the rows of a dataset that the catalog has dropped. Without this command, a job erases them
-    /// later.
+    /// Tells the shard that the catalog has dropped a dataset, as an event does later, and asks how far its erasure is.
     case erase(DatasetID)
     /// Stores rows whose users the node has found, with the uid of each.
     case storeKnown(DatasetID, [DatasetRow], uids: [Int64])
@@ -33,8 +32,7 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
     case storeAliases(DatasetID, [DatasetRow], writtenNames: [ScreenName])
     /// Like `adopt`, for a dataset with terms.
     case adoptUnder(DatasetTerms, DatasetID, Lane)
-    /// Applies a dataset's new terms now, and runs one step of the ``DatasetPass`` that they start. Without this
-    /// command, an event and a job do the same later.
+    /// Applies a dataset's new terms, as an event does later, and asks how far the ``DatasetPass`` is that they start.
     case pass(DatasetID, DatasetTerms)
 
     case reach(ReachCommand)
@@ -103,7 +101,7 @@ package struct DatasetStep: Hashable, Sendable, PackedRecord {
     package var begun: DatasetID?
     /// The dataset that was replaced, abandoned or removed. Its rows are to be erased.
     package var dropped: DatasetID?
-    /// The row at which the command has to go on; `nil` if it has ended.
+    /// The row at which the command has to go on, or the thousandths of its job that are done; `nil` if it has ended.
     package var next: Int?
     /// The number of accounts that got a new task, and of those whose tasks were all already under way.
     package var requeued: Int = 0

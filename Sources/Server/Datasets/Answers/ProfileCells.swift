@@ -17,8 +17,8 @@ extension AccountProfile {
     }
 
     package init?(stored: String) {
-        guard !stored.isEmpty, let profile = try? JSONCoding.decode(Self.self, from: stored.utf8) else { return nil }
-        self = profile
+        guard !stored.isEmpty, let document = try? JSONDocument(parsing: Array(stored.utf8)) else { return nil }
+        self.init(document.root)
     }
 
     /// Reads the cells of an earlier answer table; `nil` if all are empty.
