@@ -62,8 +62,13 @@ package struct Answer: Sendable {
 
     /// A stream that ends with the ``EndMark`` that its client has sent. Other answers state their length.
     package func ending(with mark: String) -> Answer {
-        guard case .stream(let type, let produce) = body, !hasLength, EndMark.isValid(mark) else { return self }
+        guard case .stream(let type, let produce) = body, EndMark.isValid(mark) else { return self }
         var answer: Answer = with(EndMark.field, mark)
+        if let place = headers.firstIndex(where: { $0.name == Self.lengthField }),
+            let length = Int(headers[place].value)
+        {
+            answer.headers[place].value = String(length + mark.utf8.count)
+        }
         answer.body = .stream(contentType: type) { write in
             try await produce(write)
             try await write(Array(mark.utf8))

@@ -81,6 +81,18 @@ class LongCalls(unittest.TestCase):
         self.assertEqual(self.get("/v1/datasets/once/export?job=a2")[0].status, 404)
         self.assertEqual(self.get("/v1/jobs/a2")[0].status, 404)
 
+    def test_a_repeat_gets_the_first_refusal(self):
+        answers = [self.node.exchange("PUT", "/v1/datasets/bad?job=b1&column=none", file, self.token | {"Content-Type": "text/csv"})
+                   for file in ("handle\nann\n", "")]
+        self.assertIn(b"none", answers[0][1])
+        self.assertEqual(answers[1][1], answers[0][1])
+
+    def test_a_prepared_file_has_the_end_mark(self):
+        self.node.call("PUT", "/v1/datasets/marked", "handle\ned\n")
+        _, plain = self.get("/v1/datasets/marked/export")
+        _, marked = self.get("/v1/datasets/marked/export?job=c1", self.token | {"Dmcheck-End-Mark": "x" * 16})
+        self.assertEqual(marked, plain + b"x" * 16)
+
     def test_a_download_without_room_says_so(self):
         self.node.call("PUT", "/v1/datasets/large", "handle\ndee\n")
         scratch = self.node.data / "transfers/scratch"

@@ -2,6 +2,8 @@ import API
 import Synchronization
 
 extension ClusterClient {
+    /// The job of the call that this task makes.
+    @TaskLocal static var currentJob: String?
     private static let jobPoll: Duration = .milliseconds(500)
 
     /// Makes a call that goes through a whole dataset, and passes on its progress meanwhile.
@@ -25,7 +27,9 @@ extension ClusterClient {
             var last: JobStatus?
             while true {
                 do {
-                    return try await perform(call.asking("job", id), last != nil)
+                    return try await Self.$currentJob.withValue(id) {
+                        try await perform(call.asking("job", id), last != nil)
+                    }
                 } catch ClientError.unreachable(let reason) {
                     guard last?.state != "done", let job = await status(ofJob: id) else {
                         throw ClientError.unreachable(reason)
@@ -38,7 +42,7 @@ extension ClusterClient {
     }
 
     /// Only the node that has the call knows its job.
-    private func status(ofJob id: String) async -> JobStatus? {
+    func status(ofJob id: String) async -> JobStatus? {
         try? await exchange(.job(id), onlyAt: preferred.load(ordering: .relaxed) % routes.count).answer
     }
 }

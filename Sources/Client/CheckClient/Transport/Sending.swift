@@ -135,7 +135,9 @@ extension ClusterClient {
         // An old connection that goes silent says nothing about its node, so a new one is tried even if time is up.
         var owesRound: Bool = false
         var isLastRound: Bool = false
+        let job: String? = place == nil ? Self.currentJob : nil
         while true {
+            if job != nil { preferred.store(order[failOver.node], ordering: .relaxed) }
             let route: NodeRoute = routes[order[failOver.node]]
             let mayReuse: Bool = route.connections.mayReuse
             let failed: AttemptError
@@ -152,6 +154,8 @@ extension ClusterClient {
             }
             guard !Task.isCancelled else { throw .cancelled }
             guard let failure = failed.failure, place == nil else { throw failed.error }
+            // Another node would do the work again.
+            if let job, case .unreachable = failed.error, await status(ofJob: job) != nil { throw failed.error }
             if case .unavailable = failure { refusal = failed }
             if failed.isSilence, !failed.isNodeGone, mayReuse, patience > 0 { owesRound = true }
             if failed.error.retryAfter != nil { told = failed.error }

@@ -10,7 +10,7 @@ import Values
 /// with another id since. A name without an id means the account that last had it, unless it is seen after a rename.
 ///
 /// Lists name the same accounts again and again. So the latest ones are kept in memory, and written together.
-final class AccountDirectory {
+package final class AccountDirectory {
     /// An account, and the last name that was seen for it.
     private struct Entry {
         let id: Int
@@ -27,9 +27,9 @@ final class AccountDirectory {
     /// The batch size for updates, so that no statement runs for long.
     static let rowsAtOnce: Int = 2000
     /// They take up to 16 MB.
-    static let accountsInMemory: Int = 1 << 16
+    package static let accountsInMemory: Int = 1 << 16
 
-    let sql: StatementCache
+    package let sql: StatementCache
     /// The number of the last account.
     private(set) var count: Int = 0
     private var mentions: Int = 0
@@ -39,7 +39,7 @@ final class AccountDirectory {
     private let capacity: Int
 
     /// - Parameter tables: SQL for additional tables, which may refer to `mentions`.
-    init(in folder: String, tables: String, capacity: Int = accountsInMemory) throws {
+    package init(in folder: String, tables: String, capacity: Int = accountsInMemory) throws {
         self.capacity = capacity
         // The `key` of a mention is `id:ID`, or a name without an id. Of two claims at one time, the first holds the name.
         sql = try .scratch(
@@ -65,7 +65,7 @@ final class AccountDirectory {
 
     /// Adds a mention and returns its account's number. Accounts are matched by id, or by name if there is no id.
     @discardableResult
-    func add(_ mention: Mention) throws -> Int {
+    package func add(_ mention: Mention) throws -> Int {
         mentions += 1
         // A mention without a name counts as older than any with one.
         let at: Int64 = mention.name == nil ? -1 : mention.at.milliseconds
@@ -147,7 +147,7 @@ final class AccountDirectory {
     }
 
     /// Gives every mention its label, after all were added.
-    func assignLabels() async throws {
+    package func assignLabels() async throws {
         try forget()
         try await run(
             """

@@ -25,7 +25,8 @@ extension DatasetAccess {
     /// A shard says in thousandths how far its job has come.
     private static let wholeJob: Int = 1000
     private static let longestPoll: Duration = .milliseconds(500)
-    /// For three nodes. That is two for each thread that applies, or fewer.
+    private static let pollsAtOnce: Int = 16
+    /// The shards that adopt rows at one time, for three nodes. That is two for each thread that applies, or fewer.
     private static let shardsAtOnce: Int = 4
 
     package func remove(_ name: DatasetName) async throws {
@@ -93,7 +94,7 @@ extension DatasetAccess {
         try await withThrowingTaskGroup(of: (ShardID, DatasetStep).self) { group in
             var answers: [(ShardID, DatasetStep)] = []
             for (place, shard) in shards.enumerated() {
-                if place >= 4 * Self.shardsAtOnce, let answer = try await group.next() { answers.append(answer) }
+                if place >= Self.pollsAtOnce, let answer = try await group.next() { answers.append(answer) }
                 group.addTask { (shard, try await step(command, at: shard)) }
             }
             for try await answer in group { answers.append(answer) }

@@ -106,19 +106,26 @@ package struct AnswerView: Sendable {
     }
 
     /// Writes all matching rows as an answer table.
-    package func write(_ format: TableFormat, scratchFolder: String, to write: ([UInt8]) async throws -> Void)
-        async throws
-    {
+    package func write(
+        _ format: TableFormat, scratchFolder: String, showingOn meter: WorkMeter,
+        to write: ([UInt8]) async throws -> Void
+    ) async throws {
+        var count: Int = 0
         let order = try RowOrder(keeping: .max, in: scratchFolder)
         var offered = OfferedAccounts()
         try await copy.scan(having: texts) { rows in
-            for row in rows where shows(row, after: &offered) { try order.add(key(of: row.cells), number: row.number) }
+            for row in rows where shows(row, after: &offered) {
+                try order.add(key(of: row.cells), number: row.number)
+                count += 1
+            }
         }
+        meter.begin(upTo: 1, units: count)
         let writer = try TableWriter(format, headings: copy.table.headings, scratchFolder: scratchFolder)
         while case let numbers = try order.next(500), !numbers.isEmpty {
             let rows = try await copy.rows(numbered: numbers)
             let bytes: [UInt8] = try writer.add(rows.map(\.cells), looks: rows.map(\.look))
             if !bytes.isEmpty { try await write(bytes) }
+            meter.advance(by: numbers.count)
         }
         try await writer.finish(write)
     }

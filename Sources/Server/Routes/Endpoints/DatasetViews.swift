@@ -73,7 +73,10 @@ extension Endpoints {
         {
             throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
         }
-        return .stream(format.contentType) { try await view.write(format, scratchFolder: folder, to: $0) }
+        let meter: WorkMeter = access(call).meter
+        return .stream(format.contentType) {
+            try await view.write(format, scratchFolder: folder, showingOn: meter, to: $0)
+        }
     }
 }
 

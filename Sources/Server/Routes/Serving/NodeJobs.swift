@@ -19,7 +19,9 @@ final class NodeJobs: Sendable {
     private struct Job {
         /// Tells a repeat from another call with the same id.
         let request: [String]
+        let isRead: Bool
         let meter: WorkMeter
+        let stale: StaleRead?
         let work: Task<Answer, any Error>
         let begun: ContinuousClock.Instant = .now
         var askedAt: ContinuousClock.Instant = .now
@@ -36,8 +38,8 @@ final class NodeJobs: Sendable {
 
     /// An answer is kept for this long. A read without a connection goes on for as long after the last call about it.
     private static let patience: Duration = .seconds(30)
-    /// An answer may be a large file.
-    private static let keptAnswers: Int = 8
+    /// The answer to a read may be a large file.
+    private static let keptReads: Int = 8
 
     private let jobs: Mutex<[Key: Job]> = Mutex([:])
     private let scratchFolder: String
@@ -56,7 +58,7 @@ final class NodeJobs: Sendable {
         return long
     }
 
-    /// `nil` unless this node has the job. One that has failed is forgotten, so that a repeat tries again.
+    /// `nil` unless this node has the job. One whose failure may pass is forgotten, so that a repeat tries again.
     func status(of id: JobID, for call: Call) async throws -> JobStatus? {
         try await call.run(AuthenticationCall(as: .operator))
         let job: Job? = jobs.withLock { jobs in
@@ -82,15 +84,21 @@ final class NodeJobs: Sendable {
         let request: [String] =
             [route.method.rawValue, route.path.text, "\(call.json?.canonicalDigest ?? [])"] + call.parameters
             + call.query.pairs.sorted()
-        let work: Task<Answer, any Error>? = jobs.withLock { jobs in
-            var job: Job = jobs[key] ?? Job(request: request, meter: meter, work: start(call, of: route, as: key))
+        let job: Job? = jobs.withLock { jobs in
+            var job: Job =
+                jobs[key]
+                ?? Job(
+                    request: request, isRead: route.method == .GET, meter: meter, stale: call.stale,
+                    work: start(call, of: route, as: key))
             guard job.request == request else { return nil }
             (job.askedAt, job.presence) = (.now, PeerPresence.current)
             jobs[key] = job
-            return job.work
+            return job
         }
-        guard let work else { throw Refusal.conflict("another call has this job's id; choose a new one") }
-        return try await work.value
+        guard let job else { throw Refusal.conflict("another call has this job's id; choose a new one") }
+        let answer: Answer = try await job.work.value
+        call.stale?.note(job.stale?.bound ?? 0)
+        return answer
     }
 
     private func start(_ call: Call, of route: Route, as key: Key) -> Task<Answer, any Error> {
@@ -100,10 +108,22 @@ final class NodeJobs: Sendable {
                 keepAnswer(of: key)
                 return answer
             } catch {
-                jobs.withLock { $0[key] = nil }
+                // The repeat of an upload has no file, so it could not find the cause again.
+                if route.method != .GET, Self.isFinal(error) {
+                    keepAnswer(of: key)
+                } else {
+                    jobs.withLock { $0[key] = nil }
+                }
                 throw error
             }
         }
+    }
+
+    private static func isFinal(_ error: any Error) -> Bool {
+        let problem: HTTPProblem? =
+            (error as? Refusal).map { HTTPProblem($0, trace: "") } ?? (error as? MalformedCall)?.problem ?? error
+            as? HTTPProblem
+        return [400, 409, 413, 422].contains(problem?.status)
     }
 
     private func perform(_ call: Call, of route: Route, as key: Key) async throws -> Answer {
@@ -120,10 +140,10 @@ final class NodeJobs: Sendable {
         jobs.withLock { jobs in
             jobs[key]?.isDone = true
             jobs[key]?.askedAt = .now
-            let done: [(key: Key, value: Job)] = jobs.filter(\.value.isDone).sorted {
+            let done: [(key: Key, value: Job)] = jobs.filter { $0.value.isDone && $0.value.isRead }.sorted {
                 $0.value.askedAt > $1.value.askedAt
             }
-            for (old, _) in done.dropFirst(Self.keptAnswers) { jobs[old] = nil }
+            for (old, _) in done.dropFirst(Self.keptReads) { jobs[old] = nil }
         }
         Task.detached { [self] in
             try await Task.sleep(for: Self.patience)
