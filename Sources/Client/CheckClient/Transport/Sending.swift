@@ -330,9 +330,9 @@ extension ClusterClient {
             let response: HTTPClientResponse = try await watched.wait {
                 try await download(call, at: route, over: pool, seconds: Limits.streamSeconds, endMark: mark)
             }
-            // A proxy may drop the header that announces the end mark.
             return WholeBody(
-                body: response.body, mark: response.headers.contains(name: EndMark.field) ? Array(mark.utf8) : [],
+                body: response.body, mark: Array(mark.utf8),
+                isMarkAnnounced: response.headers.contains(name: EndMark.field),
                 call: watched, client: self)
         }
     }

@@ -5,21 +5,25 @@ import NIOCore
 struct WholeBody: AsyncSequence, Sendable {
     let body: HTTPClientResponse.Body
     let mark: [UInt8]
+    /// A proxy may drop the header that asks for the mark, or the one that announces it.
+    let isMarkAnnounced: Bool
     let call: LongCall
     /// Kept alive, because releasing it would close the connection.
     let client: ClusterClient
 
     func makeAsyncIterator() -> Iterator {
-        Iterator(pieces: body.makeAsyncIterator(), mark: mark, call: call, client: client)
+        Iterator(pieces: body.makeAsyncIterator(), mark: mark, needsMark: isMarkAnnounced, call: call, client: client)
     }
 
     struct Iterator: AsyncIteratorProtocol {
         var pieces: HTTPClientResponse.Body.AsyncIterator
         let mark: [UInt8]
+        let needsMark: Bool
         let call: LongCall
         let client: ClusterClient
         /// The last bytes, which may be the mark.
         var held: [UInt8] = []
+        var hasEnded: Bool = false
         var reader: SlowReader = SlowReader()
         var handedOverAt: ContinuousClock.Instant?
 
@@ -36,14 +40,16 @@ struct WholeBody: AsyncSequence, Sendable {
         }
 
         private mutating func nextBytes() async throws -> [UInt8]? {
+            guard !hasEnded else { return nil }
             while let piece = try await nextPiece() {
                 var bytes: [UInt8] = held + piece.readableBytesView
                 held = bytes.suffix(mark.count)
                 bytes.removeLast(held.count)
                 if !bytes.isEmpty { return bytes }
             }
-            guard held == mark else { throw ClientError.unreachable("the answer broke off before its end") }
-            return nil
+            if needsMark, held != mark { throw ClientError.unreachable("the answer broke off before its end") }
+            hasEnded = true
+            return held == mark || held.isEmpty ? nil : held
         }
 
         private mutating func nextPiece() async throws -> ByteBuffer? {

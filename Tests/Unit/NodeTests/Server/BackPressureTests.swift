@@ -39,7 +39,8 @@ struct BackPressureTests {
         }
         try await TestServer.run(limits: limits, answers: ["/healthz": endless]) { server in
             try await RawConnection.open(port: server.port) { connection in
-                try await connection.send(TestServer.request("GET", "/healthz"))
+                try await connection.send(
+                    TestServer.request("GET", "/healthz", headers: ["Dmcheck-End-Mark: 0123456789abcdef"]))
                 // Only a failed write ends the producer. Each of these waits fails by the time limit.
                 for await _ in producing {}
                 // Discards what the sockets have buffered.
