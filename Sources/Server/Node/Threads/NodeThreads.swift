@@ -9,8 +9,9 @@ import NIOPosix
 struct NodeThreads: Sendable {
     /// The event loops for HTTP. They get half of the cores, up to eight, since all their requests pass one coordinator.
     static let network = MultiThreadedEventLoopGroup(numberOfThreads: min(8, max(1, System.coreCount / 2)))
-    /// The event loop that the coordinator shares with the links to other nodes. With few cores it serves HTTP too.
-    static let coordinator = (System.coreCount < 4 ? network : MultiThreadedEventLoopGroup(numberOfThreads: 1)).next()
+    /// The event loop that the coordinator shares with the links to other nodes. It serves no HTTP, because a crowd's
+    /// requests would hold up the heartbeats (I20).
+    static let coordinator = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
 
     /// Appliers get half of the cores, but at least two threads, so that one can work while the other waits.
     static let applierCount: Int = min(4, max(2, System.coreCount / 2))
