@@ -157,9 +157,13 @@ final class Reputations {
         // A node's volunteer is counted by its role.
         guard status.role.node == nil || status.vouchedAt == nil else { return }
         let isFresh: Bool = status.seenAt.map { $0.adding(seconds: Limits.presenceSeconds / 4) > context.now } ?? false
-        guard !isFresh || isAsking && !status.hasAskedForWork,
-            statuses.crewSize(in: [], within: Limits.presenceSeconds / 2) < TrustLimits.countedCrew
-        else { return }
+        guard !isFresh || isAsking && !status.hasAskedForWork else { return }
+        // Those who have only registered must not keep the workers from being counted.
+        let counted: Int =
+            isAsking && context.version.includes(.endingWaits)
+            ? statuses.workers(in: [], within: Limits.presenceSeconds / 2)
+            : statuses.crewSize(in: [], within: Limits.presenceSeconds / 2)
+        guard counted < TrustLimits.countedCrew else { return }
         try update(client) { ($0.roots.status.seenAt, $0.roots.status.hasAskedForWork) = (context.now, isAsking) }
     }
 

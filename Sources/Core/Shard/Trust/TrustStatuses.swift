@@ -96,8 +96,8 @@ final class TrustStatuses {
     }
 
     /// The number of clients that have asked for work lately.
-    func workers(in services: [ServiceName]) -> Int {
-        let since: Timestamp = context.now.adding(seconds: -Limits.presenceSeconds)
+    func workers(in services: [ServiceName], within seconds: Int = Limits.presenceSeconds) -> Int {
+        let since: Timestamp = context.now.adding(seconds: -seconds)
         return nodes(in: services)
             + seen.count { $0.value.isWorker && $0.value.at > since && !quarantined.contains($0.key) }
     }

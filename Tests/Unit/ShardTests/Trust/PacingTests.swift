@@ -35,9 +35,11 @@ struct PacingTests {
 
     @Test(
         "in a large crew, the share falls to a fifth while the vouched client is behind, and rises again",
-        arguments: [11, 12] as [UInt64])
-    func N14_share(crew: UInt64) throws {
+        arguments: [(11, 1), (12, 1), (12, 70)] as [(UInt64, UInt64)])
+    func N14_share(crew: UInt64, onlyRegistered: UInt64) throws {
         try earnTrust()
+        _ = try campaign.volunteers(101...100 + onlyRegistered)
+        try campaign.settle()
         for volunteer in try campaign.volunteers(3...crew) { try campaign.work(volunteer) }
         try campaign.add(3000)
         func checksOfNextLease() throws -> Int {
