@@ -2,8 +2,8 @@
 
 A CSV file is added, so that each of its accounts is stored and queued. The accounts then get ids and verdicts, which is not
 measured. The rows are exported with these answers, and a first view shows 25 of them, the counts by verdict, and the values of
-the columns that repeat. Then the dataset asks whom its accounts follow, and each gets a list of ten on average. The same rows
-replace it in another order. Its table, its graph, its network and all follows are read, and it is rechecked and deleted.
+the columns that repeat. Then the accounts' follows are queued and reported, ten for each on average. The same rows
+replace the dataset in another order. Its table, its graph, its network and all follows are read, and it is rechecked and deleted.
 The time is that of the server and its command, and after a change also that of the next checkpoint.
 
 PostgreSQL has the advantage: it is told which column has the accounts, validates nothing, keeps no history, knows no renamed
