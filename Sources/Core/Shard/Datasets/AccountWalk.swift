@@ -4,6 +4,9 @@ import ShardMessages
 /// How far a pass or an erasure has come. It goes through a dataset's accounts in the order of their uids, in which most tables
 /// have them. In the order of the rows, a large shard would miss its cache at each.
 struct AccountWalk: PackedRecord {
+    /// An account with a history takes up to 0.1 ms. A call such as `dataset show` reads the shards ten times in a row, and
+    /// waits for two steps each time.
+    static let accountsPerStep: Int = 125
     /// One step looks at so many uids at most, because the dataset may have few of them.
     private static let uidsPerStep: Int64 = 50_000
 
@@ -21,14 +24,14 @@ struct AccountWalk: PackedRecord {
     ///
     /// - Parameters:
     ///   - end: the shard's next uid.
-    ///   - read: gives the dataset's first uids in a range, up to ``Limits/rowsPerEntry``.
+    ///   - read: gives the dataset's first uids in a range, up to ``accountsPerStep``.
     static func step(_ walk: inout AccountWalk?, before end: Int64, _ read: (Range<Int64>) throws -> [Int64]) rethrows
         -> [Int64]
     {
         guard var next = walk else { return [] }
         let range: Range<Int64> = next.nextUID..<next.nextUID + uidsPerStep
         let uids: [Int64] = try read(range)
-        next.nextUID = uids.count == Limits.rowsPerEntry ? uids[uids.count - 1] + 1 : range.upperBound
+        next.nextUID = uids.count == accountsPerStep ? uids[uids.count - 1] + 1 : range.upperBound
         next.seen += uids.count
         walk = next.nextUID < end ? next : nil
         return uids

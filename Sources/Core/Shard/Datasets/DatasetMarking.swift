@@ -34,15 +34,22 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
         // A replaced dataset continues the last recheck of its previous version.
         part.scheduledAt = terms?.lastScheduled(at: context.now, by: context.clocks)
         for moment in [part.scheduledAt, terms?.recheckedUpTo].compactMap(\.self) { part.makeStale(upTo: moment) }
-        let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
+        let page: (rows: [DatasetRow], next: Int?) = try tables.rows(of: part.id, from: part.nextRow)
+        var next: Int? = page.next
         if context.version.includes(.accounts) {
             var newUsers = NewUserAdoption(into: part, lane: lane, stores: stores)
+            var knownLeft: Int = context.version.includes(.endingWaits) ? AccountWalk.accountsPerStep : .max
             // One row at a time, because an earlier row can change which user a name belongs to.
-            for row in rows where try newUsers?.adopt(row, into: &part) != true {
+            for row in page.rows where try newUsers?.adopt(row, into: &part) != true {
+                guard knownLeft > 0 else {
+                    next = row.number
+                    break
+                }
+                knownLeft -= 1
                 try adopt(row, lane: lane, into: &part)
             }
         } else {
-            try adopt(rows, lane: lane, into: &part)
+            try adopt(page.rows, lane: lane, into: &part)
         }
         (part.state, part.nextRow) = (next == nil ? .whole : .adopting, next ?? 0)
         datasets.save(part)

@@ -287,7 +287,7 @@ struct DatasetTables {
     func members(of id: DatasetID, among uids: Range<Int64>) throws -> [Int64] {
         try sql.all(
             "SELECT DISTINCT uid FROM dataset_members WHERE uid >= ? AND uid < ? AND key BETWEEN ? AND ? ORDER BY 1 LIMIT ?",
-            uids.lowerBound, uids.upperBound, Self.key(id, 0), Self.key(id, .max), Limits.rowsPerEntry
+            uids.lowerBound, uids.upperBound, Self.key(id, 0), Self.key(id, .max), AccountWalk.accountsPerStep
         ) { try $0[0] }
     }
 
@@ -317,7 +317,7 @@ struct DatasetTables {
     func accounts(in id: DatasetID, among uids: Range<Int64>) throws -> [Int64] {
         try sql.all(
             "SELECT uid FROM dataset_accounts WHERE uid >= ? AND uid < ? AND dataset = ? AND other = '' ORDER BY 1 LIMIT ?",
-            uids.lowerBound, uids.upperBound, id, Limits.rowsPerEntry
+            uids.lowerBound, uids.upperBound, id, AccountWalk.accountsPerStep
         ) { try $0[0] }
     }
 

@@ -10,6 +10,9 @@ struct AccountWalkTests {
     /// Every second user, backward, and some twice.
     private static let rows = stride(from: 1299, through: 0, by: -2).map { names[$0] } + ["user2", "user4", ""]
 
+    /// The progress before each step of 125 accounts.
+    private static let thousandths = (0...5).map { $0 * 125_000 / rows.count }
+
     private let world: AccountWorld
     private let record: DatasetRecord
     private var shards: Shards { world.shards }
@@ -41,7 +44,7 @@ struct AccountWalkTests {
         terms.apply(change, at: shards.now)
 
         let (progress, last) = try follow(.pass(record.id, terms))
-        #expect(progress == [0, 500_000 / Self.rows.count])
+        #expect(progress == Self.thousandths)
         #expect(last.requeued == 650 && last.running == 0)
         #expect(try shards.standings(record.id) == [0, 0, 650])
     }
@@ -71,7 +74,7 @@ struct AccountWalkTests {
         let other = try shards.addDataset(["user2", "user3"], as: "others")
         try shards.step(.remove(record.name))
 
-        #expect(try follow(.erase(record.id)).progress == [0, 500_000 / Self.rows.count])
+        #expect(try follow(.erase(record.id)).progress == Self.thousandths)
         #expect(try shards.datasetRowsLeft() == 2 * 3)
         #expect(try shards.cells(other) == ["user2", "user3"])
         try shards.expectReasonsForTasks()
