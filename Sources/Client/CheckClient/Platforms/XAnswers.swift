@@ -183,7 +183,16 @@ struct XProblem: Decodable {
         return title == "Not Found Error" || detail?.hasPrefix("Could not find user") == true ? .nonexistent : nil
     }
 
-    var listOutcome: Verdict? { type?.hasSuffix("/not-authorized-for-resource") == true ? .protected : verdict }
+    /// X refuses an address that the app does not allow with the type of a private list, but names no resource then.
+    var listOutcome: Verdict? {
+        type?.hasSuffix("/not-authorized-for-resource") == true && resourceID ?? value != nil ? .protected : verdict
+    }
+
+    /// X says so by the type, or gives no reason at all.
+    var isAboutScope: Bool {
+        type?.hasSuffix("/missing-scopes") == true
+            || type ?? "about:blank" == "about:blank" && detail ?? title == "Forbidden"
+    }
 
     var isAboutAppToken: Bool { type?.hasSuffix("/unsupported-authentication") == true }
 

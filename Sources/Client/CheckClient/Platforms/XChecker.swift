@@ -199,8 +199,13 @@ package actor XChecker: Checker {
             guard let detail = (problem?.detail ?? problem?.title ?? problem?.type)?.prefix(200) else { return nil }
             let work: String = isForList ? "lists" : "look-ups"
             let scope: String = listScope ?? "users.read"
-            return denial(
-                "X does not allow \(work) with this token (\(detail)); \(work) need the scope \(scope); \(remedy)")
+            let advice: String =
+                problem?.isAboutScope == true
+                ? "\(work) need the scope \(scope); \(remedy)"
+                : problem?.isAboutAppToken == true
+                    ? "it is an app's token, not a user's; \(remedy)"
+                    : "check the app and its allowed addresses in X's developer console, then start again"
+            return denial("X does not allow \(work) with this token (\(detail)); \(advice)")
         default: return nil
         }
     }

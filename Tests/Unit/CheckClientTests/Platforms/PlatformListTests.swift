@@ -116,8 +116,20 @@ final class PlatformListTests: Sendable {
 
     @Test("an account may become protected while its list is read", arguments: [200, 403])
     func becomesProtected(status: Int) async throws {
-        let body = #"{"errors":[{"type":"https://api.x.com/2/problems/not-authorized-for-resource"}]}"#
+        let body =
+            #"{"errors":[{"resource_id":"1001","type":"https://api.x.com/2/problems/not-authorized-for-resource"}]}"#
         #expect(try await failSecondPage(status, body).outcomes == [.protected])
+    }
+
+    @Test("an address that X does not allow makes no list protected, and needs no login")
+    func addressNotAllowed() async throws {
+        let body =
+            #"{"detail":"client IP not allowed","type":"https://api.x.com/2/problems/not-authorized-for-resource"}"#
+        var lists = try await failSecondPage(403, body)
+        lists.world.answer(.givenBack)
+        let ending = String(describing: lists.world.outcome)
+        #expect(lists.outcomes.isEmpty)
+        #expect(ending.contains("client IP not allowed") && !ending.contains("dmcheck login"))
     }
 
     @Test(
@@ -128,9 +140,11 @@ final class PlatformListTests: Sendable {
         #expect(lists.outcomes.isEmpty && lists.isReleased)
     }
 
-    @Test("a token without the scope ends the volunteer and names the scope")
-    func scope() async throws {
-        var lists = try await failSecondPage(403, #"{"title":"Forbidden"}"#)
+    @Test(
+        "a token without the scope ends the volunteer and names the scope",
+        arguments: [#"{"title":"Forbidden"}"#, #"{"type":"https://api.x.com/2/problems/missing-scopes"}"#])
+    func scope(body: String) async throws {
+        var lists = try await failSecondPage(403, body)
         lists.world.answer(.givenBack)
         #expect(String(describing: lists.world.outcome).contains("follows.read"))
     }
