@@ -26,14 +26,23 @@ final class Converter {
         // options.
         guard name.utf8.contains(where: \.isLetter), !name.contains("/"),
             let state = iconv_open(Self.systemName(target), Self.systemName(source)), Int(bitPattern: state) != -1
-        else {
-            throw TableError(
-                "there is no encoding \(TableError.quoted(name)); give --encoding (over HTTP: encoding=) a name such as "
-                    + "Windows-1250, Windows-1251, Windows-1252 or Shift_JIS", field: "encoding")
-        }
+        else { throw Self.unknown(name) }
         self.state = state
         self.name = name
         self.replacedBytes = replacedBytes
+    }
+
+    /// Some systems have most encodings in a package of their own.
+    private static func unknown(_ name: String) -> TableError {
+        let examples: [String] = ["Windows-1250", "Windows-1251", "Windows-1252", "Shift_JIS"].filter {
+            guard let state = iconv_open(utf8, systemName($0)), Int(bitPattern: state) != -1 else { return false }
+            return iconv_close(state) == 0
+        }
+        let advice: String =
+            examples.isEmpty
+            ? "this system lacks the modules of iconv, so install those, or \(TextEncoding.saving)"
+            : "give --encoding (over HTTP: encoding=) a name such as \(examples.joined(separator: ", "))"
+        return TableError("there is no encoding \(TableError.quoted(name)); \(advice)", field: "encoding")
     }
 
     deinit { iconv_close(state) }
