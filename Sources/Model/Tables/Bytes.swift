@@ -41,8 +41,9 @@ extension String {
 
 /// A spreadsheet runs a cell of CSV that looks like a formula. A leading `'` keeps it text.
 ///
-/// A spreadsheet that splits on `;` does not see the quotation marks around a cell between commas. For it, a cell also
-/// begins after each `;`, tab and line end inside the text, so those places get the mark too.
+/// A spreadsheet that splits on another separator than the file's does not see the quotation marks around a cell. For it, a cell
+/// also begins after each `;`, tab, comma and line end inside the text, so those places get the mark too. A comma in a file that
+/// has commas between its cells needs none.
 enum FormulaGuard {
     /// Whether a text gets the leading mark. So does one that looks marked already, since reading takes one mark off.
     static func isNeeded(for text: String) -> Bool {
@@ -56,28 +57,31 @@ enum FormulaGuard {
         }
     }
 
-    static func added(to text: String) -> String {
-        let inner: String = text.utf8.contains(where: isBreak) ? changingInnerMarks(of: text, adds: true) : text
+    static func added(to text: String, between separator: UInt8) -> String {
+        let hasBreak: Bool = text.utf8.contains { isBreak($0, between: separator) }
+        let inner: String = hasBreak ? changingInnerMarks(of: text, between: separator, adds: true) : text
         return isNeeded(for: text) ? "'" + inner : inner
     }
 
-    static func removed(from text: String) -> String {
+    static func removed(from text: String, between separator: UInt8) -> String {
         guard text.utf8.contains(.apostrophe) else { return text }
-        let inner: String = changingInnerMarks(of: text, adds: false)
+        let inner: String = changingInnerMarks(of: text, between: separator, adds: false)
         return inner.utf8.first == .apostrophe && isNeeded(for: inner)
             ? String(inner.unicodeScalars.dropFirst()) : inner
     }
 
-    private static func isBreak(_ byte: UInt8) -> Bool {
+    private static func isBreak(_ byte: UInt8, between separator: UInt8) -> Bool {
         byte == UInt8(ascii: ";") || byte == .tab || byte == .lineFeed || byte == .carriageReturn
+            || byte == .comma && separator != .comma
     }
 
-    private static func changingInnerMarks(of text: String, adds: Bool) -> String {
+    private static func changingInnerMarks(of text: String, between separator: UInt8, adds: Bool) -> String {
         var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
         var bytes: [UInt8] = []
         while let byte = rest.popFirst() {
             bytes.append(byte)
-            guard isBreak(byte), let next = rest.first(where: { $0 != .apostrophe && $0 != .quote }),
+            guard isBreak(byte, between: separator),
+                let next = rest.first(where: { $0 != .apostrophe && $0 != .quote }),
                 "=+-@".utf8.contains(next)
             else { continue }
             if adds { bytes.append(.apostrophe) } else if rest.first == .apostrophe { rest.removeFirst() }

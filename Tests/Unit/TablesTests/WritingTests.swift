@@ -1,3 +1,4 @@
+import Foundation
 import Tables
 import Testing
 import Values
@@ -16,7 +17,7 @@ struct WritingTests {
         let notes = [
             "=1+1", "'=1", "-", "-5", "'-5", "@a b", "@ann", "\tx", "\rx", " a ", "a,b;c\td", "\"", "x\r\nbob,y", "007",
             "_x0041_", "<r>&</r>", "\u{0}\u{1}\u{FFFF}", "Köln 😀", "1134030472427835393", "\\", "a;=1", "a;'=1",
-            "a;\"@b", "'a;'b", "=a\n-b\t+c;", "\t=1",
+            "a;\"@b", "'a;'b", "=a\n-b\t+c;", "\t=1", "a,=1", "a,'=1",
         ]
         let own = notes.enumerated().map { [Cell("name_\($0)"), Cell($1)] }
         let headings = ["handle", "=note", "accountID", "currentName", "verdict", "checkedAt", "flags"]
@@ -39,6 +40,16 @@ struct WritingTests {
         let cells: [Cell] = ["a;=1+1", "a;\"=1", "a\n@b;-1", "a; b;c"].map { Cell($0) }
         let text = String(decoding: try await Self.file(.csv, ["a"], [cells]), as: UTF8.self)
         #expect(text == "a\na;'=1+1,\"a;'\"\"=1\",\"a\n'@b;'-1\",a; b;c\n")
+    }
+
+    @Test("no formula begins, whichever separator the reader splits on", arguments: [TableFormat.csv, .tsv])
+    func otherSeparators(format: TableFormat) async throws {
+        let cells: [Cell] = ["a,=1", "a;=1", "a\t=1", "a,\"=1"].map { Cell($0) }
+        let text = String(decoding: try await Self.file(format, ["a"], [cells]), as: UTF8.self)
+        for separator in [",", ";", "\t"] where separator != (format == .csv ? "," : "\t") {
+            let starts = text.components(separatedBy: separator).map { $0.drop { $0 == "\"" }.prefix(1) }
+            #expect(starts.count > 1 && !starts.contains("="), "\(text)")
+        }
     }
 
     @Test("a workbook keeps numbers and dates, but never rounds an id")

@@ -15,7 +15,7 @@ struct CSVFields {
                 let text: String =
                     marks.map { Self.quoted(bytes, cell, marks: $0) }
                     ?? String(decoding: UnsafeBufferPointer(rebasing: bytes[cell]), as: UTF8.self)
-                cells.append(Cell(FormulaGuard.removed(from: text)))
+                cells.append(Cell(FormulaGuard.removed(from: text, between: separator)))
             }
             return (cells, isOpen)
         }

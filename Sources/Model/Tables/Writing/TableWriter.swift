@@ -132,7 +132,7 @@ extension [UInt8] {
 
     /// Appends a text as one cell of CSV or TSV.
     package mutating func append(cell: String, separator: UInt8) {
-        var text: String = FormulaGuard.added(to: cell)
+        var text: String = FormulaGuard.added(to: cell, between: separator)
         text.withUTF8 { text in
             let isQuoted = text.contains {
                 $0 == separator || $0 == .quote || $0 == .lineFeed || $0 == .carriageReturn
