@@ -107,6 +107,10 @@ extension ColumnChoice {
                 found.doubted.append(column.index)
                 continue
             }
+            // An answer table has the ids that were found, or that its owner has chosen.
+            if purpose == .dataset, !AnswerColumn.accountID.isNamed(by: column.text) {
+                try refuseRepeatedNames(in: own, beside: column)
+            }
             let platforms: Set<Platform> = platforms(in: own)
             found.index = column.index
             found.isStrict = isStrict
@@ -122,6 +126,32 @@ extension ColumnChoice {
         guard shape.fits(platforms(in: own)), !shape.isSmall, !shape.isCounting else { return found }
         found.remarks = ["column \(label(bare)) may have the ids of posts, and is not used; \(Self.choosing(bare))"]
         return found
+    }
+
+    /// A table of followers may repeat in each row whose follower it is. Beside the followers' ids, that name would pass for
+    /// a former name of each.
+    private func refuseRepeatedNames(in own: Column, beside ids: Column) throws(TableError) {
+        func named(in column: Column) -> [(name: ScreenName, id: AccountID)] {
+            rows.compactMap { row in
+                guard case .known(let id) = AccountCell.Identifier(row[ids.index]),
+                    let name = ScreenName(typed: row.account(at: column.index)), !name.isID,
+                    name.platform == id.platform, row[column.index] != BlueskyPlatform.brokenHandle
+                else { return nil }
+                return (name, id)
+            }
+        }
+        let pairs: [(name: ScreenName, id: AccountID)] = named(in: own)
+        let (names, accounts): (Int, Int) = (Set(pairs.map(\.name)).count, Set(pairs.map(\.id)).count)
+        guard names > 0, names * 2 <= accounts else { return }
+        let better: Column? = columns.first { isHeadedAsAccounts($0) && Set(named(in: $0).map(\.name)).count > names }
+        // One name that has changed hands is nothing unusual.
+        guard better != nil || accounts > 2 else { return }
+        throw TableError(
+            "the names in column \(label(own)) repeat beside different ids in column \(label(ids))",
+            advice:
+                "; to check the accounts with those ids, give --column \((better ?? ids).index + 1), and to check the "
+                + "repeated names, --id-column none (over HTTP: column= or idColumn=)", field: "screenName",
+            remedy: Remedy(if: "you mean the accounts with those ids", use: "--column \((better ?? ids).index + 1)"))
     }
 
     /// The console shows this too.
