@@ -113,3 +113,6 @@ class Confirmers(Campaign):
         refused = dmcheck(*options, "--public-url", "https://dm.example", **self.variables)
         self.assertEqual(refused.returncode, 1, refused.stderr)
         self.assertRegex(refused.stderr, "playground.* --public-url is refused")
+        refused = dmcheck(*options, "--open", BROWSER="true", **self.variables)
+        self.assertEqual(refused.returncode, 1, refused.stderr)
+        self.assertRegex(refused.stderr, "playground.* --open is refused")

@@ -193,6 +193,10 @@ class Playground(Campaign):
         wait_until(lambda: "playground" in self.node.log.read_text(), "the log says so")
         self.assertIn("playground", self.said("node", "list"))
         self.assertIn(b"playground", self.node.exchange("GET", "/", None, {})[1])
+        for trace in {"X-Forwarded-For": "192.0.2.7"}, {"Via": "1.1 Caddy"}, {"Host": "dm.example"}:
+            for path in "/", "/check", "/v1/services":
+                answer, body = self.node.exchange("GET", path, None, trace)
+                self.assertEqual((answer.status, b"behind a proxy" in body), (403, True), (trace, path))
         self.assertEqual(Volunteer(self.node, 1, self.truth.get, None).status, 201)
 
     def test_it_changes_nothing_on_an_existing_folder(self):

@@ -195,7 +195,7 @@ struct StartCommand: AsyncParsableCommand {
         let settings = try await StartSettings(
             flags: flags, environment: ProcessInfo.processInfo.environment, file: config,
             hostName: ProcessInfo.processInfo.hostName, isConsole: open)
-        let configuration = try settings.configuration()
+        let configuration = try settings.configuration(isConsole: open)
         // Log to standard error. Standard output is reserved for command results.
         LoggingSystem.bootstrap { LogStream.handler(label: $0) }
         SignalMask.clear()

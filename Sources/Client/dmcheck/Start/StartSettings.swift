@@ -210,7 +210,7 @@ extension StartSettings {
     ///
     /// - Throws: ``CommandFailure`` for an invalid address, or for incomplete join options, which could otherwise found
     ///   a cluster by mistake.
-    package func configuration() throws -> NodeConfiguration {
+    package func configuration(isConsole: Bool = false) throws -> NodeConfiguration {
         let peer: HostPort = try Self.address(peer, "peer")
         let members: [HostPort] = try join.map {
             try clusterSecretFile == nil ? Self.address($0, "join") : Self.member($0, port: peer.port)
@@ -238,6 +238,7 @@ extension StartSettings {
         configuration.trustedProxies = proxies
         configuration.protectPages = protectPages
         configuration.foundsPlayground = playground
+        configuration.isConsole = isConsole
         if playground, let option = configuration.publicOption {
             throw ValidationError(
                 "--playground lets anybody register, so it is refused with \(option); leave one of them out")

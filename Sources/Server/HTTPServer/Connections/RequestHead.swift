@@ -54,6 +54,9 @@ package struct RequestHead: Sendable {
         return InternetAddress.isLoopback(host: name)
     }
 
+    /// Whether a proxy has left its traces. HTTP/1.0 needs no `Host`.
+    package var isThroughProxy: Bool { hasProxyField || host != nil && !isDirect }
+
     /// Whether a browser opens the target as a page.
     package var wantsPage: Bool { accept?.utf8.starts(with: "text/html".utf8) == true }
 

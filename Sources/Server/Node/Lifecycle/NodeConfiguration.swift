@@ -27,6 +27,8 @@ package struct NodeConfiguration: Sendable {
     package var replicas: Int?
     /// Whether a cluster that it founds is open to anybody, and believes everybody (`--playground`).
     package var foundsPlayground: Bool = false
+    /// Whether it is an organiser's own console (`--open`).
+    package var isConsole: Bool = false
     /// The memory that the node aims to stay within, in MiB.
     package var memory: Int = CommonLimits.usualMemoryBudget
     /// Whether to serve plain HTTP. Allowed only on loopback.
@@ -176,9 +178,10 @@ extension NodeConfiguration {
 
     /// A playground keeps its settings in its folder and its backups, also without the option.
     func refuseToPublish(_ registry: Registry) throws(StartError) {
-        guard registry.isPlayground, let publicOption else { return }
+        let unaware: String? = isConsole && !foundsPlayground ? "--open" : nil
+        guard registry.isPlayground, let option = publicOption ?? unaware else { return }
         throw StartError(
-            "this cluster is a playground, which lacks the protections against strangers, so \(publicOption) is refused",
+            "this cluster is a playground, which lacks the protections against strangers, so \(option) is refused",
             remedy: "found a new cluster in another folder, and add your exported datasets to it")
     }
 
