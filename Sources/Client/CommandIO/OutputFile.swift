@@ -4,8 +4,10 @@ import Foundation
 
 /// Where a command writes a table or a graph: a file that appears whole or not at all, or a stream.
 package struct OutputFile: Sendable {
-    /// `nil`: standard output.
+    /// As it was given; `nil`: standard output.
     package let path: String?
+    /// The file that is guarded and written. A link stays a link: the file that it leads to is replaced.
+    package let target: String?
     /// Whether the file gets mode `0600`, whatever the umask or an earlier file say.
     private let isPrivate: Bool
     /// The file as the command has found it, and whether a spreadsheet had it open then.
@@ -16,15 +18,38 @@ package struct OutputFile: Sendable {
     package init(_ given: String?, isPrivate: Bool = false) throws(CommandFailure) {
         self.isPrivate = isPrivate
         path = given == "-" ? nil : given
-        found = path.flatMap(FileState.init)
+        target = path.map(Paths.resolved)
+        found = target.flatMap(FileState.init)
         wasOpen = spreadsheetLock != nil
-        guard let path else { return }
+        guard let path, let target else { return }
         var isFolder: ObjCBool = false
-        let exists: Bool = FileManager.default.fileExists(atPath: path, isDirectory: &isFolder)
-        guard !isFolder.boolValue else { throw CommandFailure("\(path) is a folder; give the name of a file") }
-        guard Self.isStream(path) || access(Self.target(of: path).deletingLastPathComponent().path, W_OK | X_OK) == 0,
-            !exists || access(path, W_OK) == 0
+        let exists: Bool = FileManager.default.fileExists(atPath: target, isDirectory: &isFolder)
+        guard !isFolder.boolValue, !path.hasSuffix("/") else {
+            throw CommandFailure("\(path) is a folder; give the name of a file")
+        }
+        guard Self.isStream(target) || access(Self.folder(of: target), W_OK | X_OK) == 0,
+            !exists || access(target, W_OK) == 0
         else { throw .writing(path, errno) }
+        if found != nil, let obstacle = Self.obstacle(toReplacing: target) {
+            throw CommandFailure("\(path) cannot be replaced, because \(obstacle); give another name")
+        }
+    }
+
+    /// Why no other file can take the place of one that may be written.
+    private static func obstacle(toReplacing target: String) -> String? {
+        var (file, parent) = (stat(), stat())
+        guard stat(target, &file) == 0, stat(folder(of: target), &parent) == 0 else { return nil }
+        if parent.st_mode & S_ISVTX != 0, ![0, file.st_uid, parent.st_uid].contains(geteuid()) {
+            return "only its owner may do so in that folder"
+        }
+        let trial: String = draft(beside: target)
+        defer { unlink(trial) }
+        return link(target, trial) != 0 && errno == EXDEV ? "it is mounted on its own, and not with its folder" : nil
+    }
+
+    private static func folder(of path: String) -> String { OpenFile<CommandFailure>.folder(of: path) }
+    private static func draft(beside path: String) -> String {
+        "\(folder(of: path))/.dmcheck-\(UUID().uuidString).part"
     }
 
     /// Whether writing replaces anything.
@@ -36,21 +61,19 @@ package struct OutputFile: Sendable {
         return stat(path, &status) == 0 && ![S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT)
     }
 
-    /// A link stays a link: the file that it leads to is replaced.
-    package static func target(of path: String) -> URL { URL(filePath: path).absoluteURL.resolvingSymlinksInPath() }
-
     /// Whether both paths name one file, also through links.
     package static func isSameFile(_ first: String, _ second: String) -> Bool {
+        let (first, second): (String, String) = (Paths.resolved(first), Paths.resolved(second))
         var (one, other) = (stat(), stat())
-        guard stat(first, &one) == 0, stat(second, &other) == 0 else { return target(of: first) == target(of: second) }
+        guard stat(first, &one) == 0, stat(second, &other) == 0 else { return first == second }
         return (one.st_dev, one.st_ino) == (other.st_dev, other.st_ino)
     }
 
     /// The file by which Excel or LibreOffice shows that it has this one open.
     package var spreadsheetLock: String? {
-        guard let target = path.map(Self.target) else { return nil }
-        return ["~$\(target.lastPathComponent)", ".~lock.\(target.lastPathComponent)#"].first {
-            FileManager.default.fileExists(atPath: target.deletingLastPathComponent().path + "/" + $0)
+        guard let target, let name = target.split(separator: "/").last else { return nil }
+        return ["~$\(name)", ".~lock.\(name)#"].first {
+            FileManager.default.fileExists(atPath: Self.folder(of: target) + "/" + $0)
         }
     }
 
@@ -60,19 +83,19 @@ package struct OutputFile: Sendable {
     package func write<Result>(_ produce: (_ write: ([UInt8]) async throws -> Void) async throws -> Result) async throws
         -> Result
     {
-        guard let path else { return try await produce { Terminal.export($0) } }
-        if Self.isStream(path) {
-            let descriptor: Int32 = open(path, O_WRONLY | O_CLOEXEC)
+        guard let path, let target else { return try await produce { Terminal.export($0) } }
+        if Self.isStream(target) {
+            let descriptor: Int32 = open(target, O_WRONLY | O_CLOEXEC)
             guard descriptor >= 0 else { throw CommandFailure.writing(path, errno) }
             defer { close(descriptor) }
             return try await produce { bytes in
                 if let fault = Terminal.writeAll(bytes, to: descriptor) { throw CommandFailure.writing(path, fault) }
             }
         }
-        let target: URL = Self.target(of: path)
-        let part: String = target.deletingLastPathComponent().appending(path: ".dmcheck-\(UUID().uuidString).part").path
+        let part: String = Self.draft(beside: target)
         var old = stat()
-        let keptMode: mode_t? = stat(target.path, &old) == 0 && !isPrivate ? old.st_mode & 0o777 : nil
+        let exists: Bool = stat(target, &old) == 0
+        let keptMode: mode_t? = exists && !isPrivate ? old.st_mode & 0o777 : nil
         let file: OpenFile<CommandFailure> = try .creating(
             part, mode: UInt16(keptMode ?? (isPrivate ? 0o600 : 0o666)), shownAs: path)
         defer { unlink(part) }
@@ -80,12 +103,14 @@ package struct OutputFile: Sendable {
             try Task.checkCancellation()
             try file.write(bytes)
         }
+        // Only root may give a file away. Others can keep its group, if they belong to it.
+        if exists, fchown(file.number, old.st_uid, old.st_gid) != 0 { fchown(file.number, geteuid(), old.st_gid) }
         // This only adds what the umask took away. Some shares, and some drives in WSL, refuse it.
         if let keptMode { fchmod(file.number, keptMode) }
         try file.sync()
-        let isEdited: Bool = FileState(at: path).map { $0 != found || !wasOpen && spreadsheetLock != nil } ?? false
-        let beside: String? = isEdited ? Self.freePath(beside: path) : nil
-        try OpenFile<CommandFailure>.move(part, to: beside ?? target.path, shownAs: beside ?? path)
+        let isEdited: Bool = FileState(at: target).map { $0 != found || !wasOpen && spreadsheetLock != nil } ?? false
+        let beside: String? = isEdited ? Self.freePath(beside: target) : nil
+        try OpenFile<CommandFailure>.move(part, to: beside ?? target, shownAs: beside ?? path)
         guard let beside else { return result }
         throw CommandFailure(
             "\(path) was edited or opened while the command ran, so it stays as it is, and the output is in \(beside); "
@@ -111,15 +136,14 @@ package struct OutputFile: Sendable {
 /// What changes whenever a regular file is saved.
 package struct FileState: Hashable, Sendable {
     package let size: Int
-    package let text: String
+    private let seconds: Int
+    private let nanoseconds: Int
 
     /// `nil` if there is no regular file.
     package init?(at path: String) {
         var status = stat()
         guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
-        let time: timespec = status.st_mtim
-        size = Int(status.st_size)
-        text = "\(size) \(time.tv_sec) \(time.tv_nsec)"
+        (size, seconds, nanoseconds) = (Int(status.st_size), status.st_mtim.tv_sec, status.st_mtim.tv_nsec)
     }
 }
 

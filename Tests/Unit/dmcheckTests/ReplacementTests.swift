@@ -19,9 +19,9 @@ final class ReplacementTests {
     init() throws { try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true) }
     deinit { try? FileManager.default.removeItem(atPath: folder) }
 
-    private func source(_ table: String = export, only: String? = nil, named name: String = "a") -> AnswerSource {
+    private func source(_ table: String = export, only: String? = nil) -> AnswerSource {
         AnswerSource(
-            dataset: name, accountHeading: "handle", filter: RowFilter(only: only.flatMap(RowFilter.Answers.init))
+            accountHeading: "handle", filter: RowFilter(only: only.flatMap(RowFilter.Answers.init))
         ) { try await $0(Array(table.utf8)) }
     }
 
@@ -78,23 +78,34 @@ final class ReplacementTests {
         #expect(try await refusal(of: .answers(source(marked, only: "dm"))).contains("1 mark"))
     }
 
-    @Test("an untouched output follows corrections of its source, but keeps what the source has lost")
+    @Test("an untouched output is known by its contents, and replaced whatever its source has lost")
     func untouched() async throws {
-        let noted: String = Self.header + Self.ann + ",,call her\n" + Self.bo
-        let corrected: String = Self.header + Self.ann.replacing("health", with: "sport") + ",,called\n"
+        let noted: String = Self.header + Self.ann + ",,call \(UUID().uuidString)\n" + Self.bo
         try save(noted)
-        #expect(try await refusal(of: .answers(source(corrected))).contains("1 note"))
-        try OutputFile(path).noteWritten(from: source(noted))
-        #expect(try await refusal(of: .answers(source(corrected))) == "")
-        #expect(try await refusal(of: .answers(source(corrected, named: "b"))).contains("1 note"))
-        #expect(try await refusal(of: .answers(source())).contains("1 note"))
-        try save(Self.export)
-        try OutputFile(path).noteWritten(from: source())
-        let withoutEmptyColumns: String = Self.export.replacing(",contactedAt,note", with: "").replacing(
-            ",,\n", with: "\n")
-        #expect(try await refusal(of: .answers(source(withoutEmptyColumns, named: "b"))) == "")
-        try save(noted.replacing("call her", with: "call her twice"))
+        #expect(try await refusal(of: .answers(source(Self.header))).contains("1 note"))
+        try FileManager.default.moveItem(atPath: path, toPath: folder + "/elsewhere")
+        try await OutputFile(folder + "/elsewhere").noteWritten()
+        try save(noted)
+        #expect(try await refusal(of: .answers(source(Self.header))) == "")
+        try save(noted.replacing("call", with: "tell"))
         #expect(try await refusal(of: .answers(source(noted))).contains("1 note"))
+    }
+
+    @Test("the file that is guarded is the one that is written, and it keeps its owner")
+    func resolvedOnce() async throws {
+        try FileManager.default.createDirectory(atPath: folder + "/a/b", withIntermediateDirectories: true)
+        try FileManager.default.createSymbolicLink(atPath: folder + "/link", withDestinationPath: "a/b")
+        try save("her notes")
+        let (roundabout, meant) = (folder + "/link/../table", folder + "/a/table")
+        try await OutputFile(roundabout).write { try await $0([1]) }
+        let owner: uid_t = geteuid() == 0 ? 4242 : geteuid()
+        try #require(chown(meant, owner, getegid()) == 0)
+        try await OutputFile(roundabout).write { try await $0([2]) }
+        var status = stat()
+        #expect(stat(meant, &status) == 0 && status.st_uid == owner)
+        #expect([path, meant].map(FileManager.default.contents) == [Data("her notes".utf8), Data([2])])
+        let home: String = try #require(ProcessInfo.processInfo.environment["HOME"])
+        #expect(OutputFile.isSameFile("~/no such file", home + "/no such file"))
     }
 
     @Test("graphs and changes replace only their own kind")

@@ -73,10 +73,10 @@ package struct XTokenFile: Sendable {
     package init(path: String) { self.path = path }
 
     /// Replacing a symbolic link instead of its target would leave a used refresh token there.
-    private var target: String { URL(fileURLWithPath: path).resolvingSymlinksInPath().path }
+    private var target: String { Paths.resolved(path) }
 
     package func read() throws(PlatformFailure) -> XToken {
-        guard let file = FileHandle(forReadingAtPath: path) else {
+        guard let file = FileHandle(forReadingAtPath: target) else {
             throw .permanent("cannot read the token file \(path); \(XToken.remedy(for: path))")
         }
         defer { try? file.close() }

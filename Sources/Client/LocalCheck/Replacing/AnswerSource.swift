@@ -16,21 +16,16 @@ package struct AnswerSource {
     private(set) var suitsUpdate: Bool = false
     /// The encoding that the table is written in, if an option names it.
     private(set) var encoding: String?
-    /// Is the same when the same command is repeated.
-    let identity: String
     /// Passes on all rows, before any filter.
     let read: (Rows) async throws -> Void
 
-    /// - Parameters:
-    ///   - identity: tells the dataset from every other, also from one of the same name.
-    ///   - export: writes the whole answer table.
+    /// - Parameter export: writes the dataset's whole answer table.
     package init(
-        dataset identity: String, accountHeading: String, filter: RowFilter,
+        accountHeading: String, filter: RowFilter,
         export: @escaping (_ write: ([UInt8]) async throws -> Void) async throws -> Void
     ) {
         self.filter = filter
         self.accountHeading = accountHeading
-        self.identity = "dataset \(identity) \(filter.leavesRowsOut)"
         read = { each in
             let file: ScratchFile = try .nameless(in: KeptWork.parent())
             try await export { try file.write($0) }
@@ -47,7 +42,6 @@ package struct AnswerSource {
         accountHeading = input?.heading
         suitsUpdate = plan.source.origin.groups != nil && !dropsRows
         encoding = plan.isLikeInput ? plan.source.choices.encoding : nil
-        identity = "check \(OutputFile.target(of: plan.source.file).path) \(filter.leavesRowsOut) \(plan.likeInput)"
         read = { each in
             guard let input else { return }
             each(input.layout, [])

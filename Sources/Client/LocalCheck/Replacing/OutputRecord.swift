@@ -1,44 +1,28 @@
 import CommandIO
-import Cryptography
 import Foundation
 
-/// Remembers that dmcheck has written a table, and from what, so that it can tell later whether anybody has edited it.
+/// Remembers the answer tables that dmcheck has written, so that it can tell later whether anybody has edited one.
 ///
 /// A cell that differs from its source may have been typed into the table, or corrected in the source. Only this
-/// record tells which. It holds nothing but hashes, and without it the table counts as edited.
+/// record tells which. It is an empty file, named after the hash of the table's contents.
 struct OutputRecord {
-    enum History {
-        case edited
-        case untouched(hasSameSource: Bool)
-    }
-
     private static var folder: String { StateFolder.path + "-outputs" }
 
-    let path: String
+    private let file: String
 
-    private var file: String { "\(Self.folder)/\(Self.hash(OutputFile.target(of: path).path))" }
-    private var state: String? { FileState(at: path).map { Self.hash($0.text) } }
-
-    func history(for source: AnswerSource) -> History {
-        guard let state, let text = try? String(contentsOfFile: file, encoding: .utf8), text.hasPrefix(state) else {
-            return .edited
-        }
-        return .untouched(hasSameSource: text.hasSuffix(Self.hash(source.identity)))
+    init(of path: String) async throws {
+        let hash: [UInt8] = try await CheckInput.digest(ofFiles: [path])
+        file = "\(Self.folder)/\(hash.prefix(16).map { String(format: "%02x", $0) }.joined())"
     }
 
-    func noteWritten(from source: AnswerSource) {
-        guard let state, StateFolder.make(Self.folder) else { return }
-        try? "\(state) \(Self.hash(source.identity))".write(toFile: file, atomically: false, encoding: .utf8)
-    }
+    var exists: Bool { FileManager.default.fileExists(atPath: file) }
 
-    private static func hash(_ text: String) -> String {
-        SHA256.hash(Array(text.utf8)).prefix(12).map { String(format: "%02x", $0) }.joined()
-    }
+    func make() { if StateFolder.make(Self.folder) { try? "".write(toFile: file, atomically: false, encoding: .utf8) } }
 }
 
 extension OutputFile {
-    /// Call it when an answer table was written into the file.
-    package func noteWritten(from source: AnswerSource) {
-        if let path { OutputRecord(path: path).noteWritten(from: source) }
+    /// Call it when the file was written with an answer table that has nothing but what its source has.
+    package func noteWritten() async {
+        if let target, !Self.isStream(target) { try? await OutputRecord(of: target).make() }
     }
 }

@@ -23,13 +23,13 @@ extension OutputFile {
     /// - Parameter option: the one that names the file.
     /// - Throws: ``WrongUsage``, if the file holds more than such an output, or a spreadsheet has it open.
     package func requireReplaceable(by contents: OutputContents, option: String, force: Bool) async throws {
-        guard let path, hasContents, !force else { return }
+        guard let path, let target, hasContents, !force else { return }
         if let lock = spreadsheetLock {
             throw WrongUsage(
                 "\(path) is open in a spreadsheet, which may have unsaved changes; save and close it. If it is not "
                     + "open, delete the lock file \(lock).")
         }
-        let replacement = try Replacement(of: path)
+        let replacement = try Replacement(of: target)
         let (losses, suitsUpdate): ([String], Bool) = try await replacement.losses(to: contents)
         guard !losses.isEmpty else { return }
         let remedy: String =
@@ -75,8 +75,8 @@ struct Replacement {
     }
 
     private func losses(to source: AnswerSource) async throws -> (losses: [String], suitsUpdate: Bool) {
-        let history: OutputRecord.History = OutputRecord(path: path).history(for: source)
-        var work = TypedWork(in: history, replacedUnder: source.filter)
+        guard try await !OutputRecord(of: path).exists else { return ([], false) }
+        var work = TypedWork(replacedUnder: source.filter)
         var firstLine: Int?
         let layout: TableLayout
         do {
@@ -94,9 +94,7 @@ struct Replacement {
             return (["all that it holds, since it cannot be read as an answer table\(form)"], false)
         }
         if !work.isEmpty { try await source.read { work.subtract($1, of: $0) } }
-        var losses: [String] = work.phrases
-        if case .untouched(hasSameSource: true) = history { return (losses, source.suitsUpdate) }
-        losses = Self.otherSheets(of: layout) + losses
+        var losses: [String] = Self.otherSheets(of: layout) + work.phrases
         if firstLine ?? 0 > 2, !layout.shape.isJSONLines { losses.append("what stands above its first row") }
         if losses.isEmpty { losses = unseenWork }
         return (losses, source.suitsUpdate)

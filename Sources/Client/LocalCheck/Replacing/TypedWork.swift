@@ -17,12 +17,11 @@ struct TypedWork {
         let kind: Kind
         /// An index into the headings, for a column or a cell.
         var column: Int16 = 0
-        var line: Int32 = 0
+        var line: UInt32 = 0
     }
 
     private static let namedColumns: Int = 5
 
-    private let history: OutputRecord.History
     private let filter: RowFilter
     private var items: [Int: Item] = [:]
     /// Those in rows that the new table's filter would never have written. Such a table is no earlier list of its kind,
@@ -30,25 +29,18 @@ struct TypedWork {
     private var dropped: [Item] = []
     private var headings: [String] = []
 
-    init(in history: OutputRecord.History, replacedUnder filter: RowFilter) {
-        self.history = history
-        self.filter = filter
-    }
+    init(replacedUnder filter: RowFilter) { self.filter = filter }
 
     var isEmpty: Bool { items.isEmpty && dropped.isEmpty }
-    /// Whether the same command has written the table, and nobody has edited it. Its cells are then only older copies
-    /// of the source's, so it is enough that its columns, marks, contacts and notes are still there.
-    private var isRepeated: Bool { if case .untouched(let hasSameSource) = history { hasSameSource } else { false } }
-    private var isEdited: Bool { if case .edited = history { true } else { false } }
 
     /// Adds rows of the table that is replaced.
     mutating func add(_ rows: [TableRow], of layout: TableLayout) {
         let (work, records): (TypedWork, RecordColumns) = (
-            TypedWork(in: history, replacedUnder: filter), RecordColumns(of: layout)
+            TypedWork(replacedUnder: filter), RecordColumns(of: layout)
         )
         headings = layout.headings
         work.forEachItem(in: rows, of: layout, isSource: false) { key, item, row in
-            if let row, !work.isRepeated, !work.filterKeeps(row, records) {
+            if let row, !work.filterKeeps(row, records) {
                 dropped.append(item)
             } else if items[key] == nil {
                 items[key] = item
@@ -58,7 +50,7 @@ struct TypedWork {
 
     /// Forgets what rows of the new table's source have too.
     mutating func subtract(_ rows: [TableRow], of layout: TableLayout) {
-        TypedWork(in: history, replacedUnder: filter).forEachItem(in: rows, of: layout, isSource: true) { key, _, _ in
+        TypedWork(replacedUnder: filter).forEachItem(in: rows, of: layout, isSource: true) { key, _, _ in
             items[key] = nil
         }
     }
@@ -107,13 +99,9 @@ struct TypedWork {
         let records = RecordColumns(of: layout)
         let columns = OwnColumns(of: layout, isSource: isSource)
         let names: [String] = columns.names
-        func giveColumn(_ column: Int) {
-            if !layout.headings[column].isEmpty {
-                take(names[column].hashValue, Item(kind: .column, column: Int16(column)), nil)
-            }
+        for column in columns.own where !layout.headings[column].isEmpty {
+            take(names[column].hashValue, Item(kind: .column, column: Int16(clamping: column)), nil)
         }
-        // An empty column is her work only if she may have added it to this table.
-        if isSource || isEdited { columns.own.forEach(giveColumn) }
         for row in rows {
             let account: String = (row.formerName ?? row.user?.screenName)?.folded ?? row.invalid?.value ?? ""
             func give(_ kind: Kind, _ text: String = "", in column: Int? = nil) {
@@ -121,8 +109,10 @@ struct TypedWork {
                 hasher.combine(kind)
                 hasher.combine(account)
                 hasher.combine(kind == .cell ? column.map { names[$0] } : nil)
-                hasher.combine(isRepeated ? "" : text)
-                take(hasher.finalize(), Item(kind: kind, column: Int16(column ?? 0), line: Int32(row.line)), row)
+                hasher.combine(text)
+                take(
+                    hasher.finalize(),
+                    Item(kind: kind, column: Int16(clamping: column ?? 0), line: UInt32(clamping: row.line)), row)
             }
             if row.lasting.marks.contains(.doNotContact) { give(.mark) }
             if row.lasting.marks.contains(.contactedElsewhere) || isSource && records.contact(in: row) != .no {
@@ -131,7 +121,6 @@ struct TypedWork {
             for column in columns.own {
                 let text: String = row.text(in: column).answerText
                 guard !text.isEmpty else { continue }
-                if !isSource, !isEdited { giveColumn(column) }
                 if records.contacts.contains(column) {
                     // A dataset writes a date in its own way.
                     let tick: Tick = row.tick(in: column)
@@ -140,16 +129,15 @@ struct TypedWork {
                     }
                 } else if records.notes.contains(column) {
                     give(.note, text)
-                } else if !isRepeated {
+                } else {
                     give(.cell, text, in: column)
                 }
             }
-            guard !isRepeated else { continue }
             let others: [String] = columns.otherFlags.flatMap {
                 row.text(in: $0).split(separator: " ").map(String.init)
             }
             for word in row.lasting.words + others where AnswerFlag(rawValue: word) == nil { give(.word, word) }
-            if isEdited, !columns.isOfGroup || row.isTypedIn || row.earlierFlags.contains(.added) { give(.row) }
+            if !columns.isOfGroup || row.isTypedIn || row.earlierFlags.contains(.added) { give(.row) }
         }
     }
 }

@@ -257,7 +257,7 @@ struct CheckRun: Sendable {
                 answer: { column, row in try await answers[column].answer(to: row, counting: &summaries[column]) },
                 to: write)
         }
-        if !plan.writesOverInput { table.noteWritten(from: AnswerSource(of: plan, input: nil)) }
+        if !plan.writesOverInput, plan.update == nil { await table.noteWritten() }
         var summary: CheckSummary = summaries[0]
         summary.otherColumns = summaries.count > 1 ? Array(summaries.dropFirst()) : nil
         summary.count(omissions, of: input, for: plan)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import CommandIO
+import Files
 import Foundation
 import LocalCheck
 import Node
@@ -38,7 +39,7 @@ struct ClusterSecretCommand: AsyncParsableCommand {
             let secrets: [(path: String, text: String)] =
                 [(out, ClusterSecret.newText())]
                 + (operatorTokenOut.map { [($0, ClusterSecret.newOperatorToken())] } ?? [])
-            if let taken = secrets.first(where: { FileManager.default.fileExists(atPath: $0.path) }) {
+            if let taken = secrets.first(where: { FileManager.default.fileExists(atPath: Paths.resolved($0.path)) }) {
                 throw CommandFailure("\(taken.path) exists, and a cluster may depend on it; choose another name")
             }
             let files: [OutputFile] = try secrets.map { try OutputFile($0.path, isPrivate: true) }

@@ -171,8 +171,7 @@ struct DatasetCommand: AsyncParsableCommand {
             filter.notContacted = notContacted
             // An earlier export was made with an earlier date.
             filter.changedSince = changedSince == nil ? nil : .never
-            let identity: String = "\(name) \(dataset.createdAt.timeIntervalSince1970)"
-            return AnswerSource(dataset: identity, accountHeading: dataset.accountColumn, filter: filter) { write in
+            return AnswerSource(accountHeading: dataset.accountColumn, filter: filter) { write in
                 try await client.save(
                     .exportDataset(name, format: format.rawValue, only: nil, changedSince: nil), with: write)
             }

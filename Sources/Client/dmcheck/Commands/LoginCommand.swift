@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import CommandIO
+import Files
 import Foundation
 import Values
 
@@ -45,7 +46,7 @@ struct XLoginCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let folder = URL(fileURLWithPath: checkerTokenFile).deletingLastPathComponent().path
+        let folder = OpenFile<DiskError>.folder(of: Paths.resolved(checkerTokenFile))
         guard FileManager.default.isWritableFile(atPath: folder) else {
             throw CommandFailure("cannot write to the folder \(folder); give another --checker-token-file")
         }

@@ -30,7 +30,7 @@ extension ClusterOptions {
                         try await client.save(call, with: write)
                     }
                 }
-                if case .answers(let source) = new { file.noteWritten(from: source) }
+                if case .answers = new { await file.noteWritten() }
                 return (dataset, counts)
             }
         }
