@@ -152,14 +152,14 @@ show_progress() {
 # Adds up the totals that Swift Testing and Python's unittest report. One test can have several failures.
 #
 # Swift Testing's report is not always XML: a message keeps its control characters, and after a crash it ends before its totals.
-# With Swift Build, each test target overwrites the report of the one before, so the count is too low.
+# With Swift Build, it has a suite for each test target. Before Swift 6.4 it has only the last, so the count is too low.
 count_tests() (
     shopt -s nullglob
     awk '
         function figure(name) { return match($0, name "=\"?[0-9]+") ? digits(substr($0, RSTART, RLENGTH)) : 0 }
         function digits(text) { gsub(/[^0-9]/, "", text); return text }
-        /^<testsuites>/ { unfinished++ }
-        /^ *<testsuite / { unfinished--; tests += figure("tests") + figure("skipped") }
+        /^<testsuites>/ { unfinished++; awaited = 1 }
+        /^ *<testsuite / { unfinished -= awaited; awaited = 0; tests += figure("tests") + figure("skipped") }
         /^Ran [0-9]+ tests? in / { tests += $2 }
         /^ *<testsuite |^(OK|FAILED) \(/ { skipped += figure("skipped"); failures += figure("failures") + figure("errors") }
         END {

@@ -156,6 +156,10 @@ class Counts(ScriptTest):
         output = self.shell("Scripts/test", status=1)
         self.assertIn("\ntests: 14, skipped: 0, failures: 0\ngroups of tests that ended early, and are not counted: 1\n", output)
 
+    def test_a_report_with_several_targets_is_counted_whole(self):
+        self.add("tests", f"{self.PASSED}; [[ $* == *--no-parallel* ]] || {report(totals(3), totals(4))}")
+        self.assertIn("\ntests: 21, skipped: 0, failures: 0\ntime: ", self.shell("Scripts/test"))
+
     def test_a_failed_build_still_has_a_summary(self):
         (self.bin / "program").unlink()
         self.assertRegex(self.shell("Scripts/test", status=1), r"\ntests: 0, skipped: 0, failures: 0\ntime: .*\ntest: failed: build\n")
