@@ -7,6 +7,10 @@ package struct CommandFailure: Error, Hashable, CustomStringConvertible {
     package let description: String
     /// Options that the description advises, and with which the command can be repeated.
     package private(set) var advisedOptions: String?
+    /// The places of a file that seem to hold records, and about which it asks.
+    package private(set) var question: RecordPlaces = RecordPlaces()
+    /// Whether `--not-contacted` has no other column of contacts than those.
+    package var needsContacts: Bool = false
 
     package init(_ description: String) { self.description = description }
 
@@ -14,6 +18,7 @@ package struct CommandFailure: Error, Hashable, CustomStringConvertible {
     package init(_ context: String, _ error: TableError) {
         description = "\(context): \(error)"
         advisedOptions = error.advisedOptions
+        question = error.question
     }
 
     /// The failure of an interrupted command whose progress is saved.

@@ -49,6 +49,7 @@ package struct ShowDatasetNetwork: APIOperation {
         Self(), .GET, "/v1/datasets/{name}/network", "The follows among the dataset's accounts, for a picture",
         access: .operator, answers: .json(200, "The best connected accounts"), problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
+    @QueryItem(.length(1...4000), note: ExportDatasetGraph.columnsNote) package var columns: String? = nil
 }
 
 package struct ShowDatasetCurve: APIOperation {
@@ -70,12 +71,25 @@ extension Call {
         Self(ShowDatasetWaits()) { $0.$name = name }
     }
 
+    /// Counts the accounts of a headline, as `writable`.
+    package static func writable(in name: String) -> Self where Answer == DatasetView {
+        Self(ViewDataset(limit: 0), waitSeconds: secondsForAllRows) { $0.$name = name }
+    }
+
     /// Counts, as `matching`, the rows that are flagged `demo`, and gives the first of them.
     package static func madeUpRows(_ name: String, glimpse: Bool = false) -> Self where Answer == DatasetView {
         Self(ViewDataset(flags: AnswerFlag.demo.rawValue, glimpse: glimpse), waitSeconds: secondsForAllRows) {
             $0.$name = name
         }
     }
+}
+
+extension Dataset {
+    /// A headline waits for its count, which reads every row. This many take less than a second.
+    private static let rowsCountedForHeadline: Int = 20_000
+
+    /// Whether a headline asks for ``DatasetView/writable``. Otherwise ``byCanWrite`` is an upper bound.
+    package var countsWritable: Bool { byCanWrite?.yes ?? 0 > 0 && rows <= Self.rowsCountedForHeadline }
 }
 
 /// One page of a dataset's answer table, with counts over the whole table.
@@ -85,10 +99,12 @@ package struct DatasetView: Model {
         package var account: String?
         package var number: Int?
         package var contact: DatasetNote?
+        package var unknownWord: Bool?
 
         package static let schemaName: String = "DatasetViewRow"
         package static let schemaNote: String =
-            "account: its name or id:ID; absent if the row is invalid; number: for the parameter rows; contact: if it has an id"
+            "account: its name or id:ID; absent if the row is invalid; number: for the parameter rows; contact: if it has an id; "
+            + "unknownWord: as in leftOut"
         package init() {}
     }
 
@@ -96,6 +112,7 @@ package struct DatasetView: Model {
         package var contacted: Int = 0
         package var contactedElsewhere: Int = 0
         package var doNotContact: Int = 0
+        package var unknownWord: Int?
         package var doubtful: Int?
         package var demo: Int?
         package var disputed: Int?
@@ -106,14 +123,17 @@ package struct DatasetView: Model {
         package static let schemaName: String = "DatasetViewLeftOut"
         package static let schemaNote: String =
             "rows that would match but for the mark, a flag of that name, a tick, or an earlier row of their account "
-            + "(repeated); each counts once, in that order; an absent count is 0"
+            + "(repeated); each counts once, in that order; an absent count is 0; unknownWord: 0.11.0 stored a word in "
+            + "the row that may be a refusal"
         package init() {}
 
         /// The counts that are not 0, such as "2 rows contacted".
         package var phrases: [String] {
             let reasons: [(count: Int?, text: String)] = [
                 (contacted, "contacted"), (contactedElsewhere, "contacted in another dataset"),
-                (doNotContact, "flagged doNotContact"), (doubtful, "flagged doubtful"), (demo, "flagged demo"),
+                (doNotContact, "flagged doNotContact"),
+                (unknownWord, "with a word that may be a refusal (add the file again with --replace)"),
+                (doubtful, "flagged doubtful"), (demo, "flagged demo"),
                 (disputed, "flagged disputed"), (unconfirmed, "flagged unconfirmed"),
                 (conditional, "flagged conditional"), (repeated, "repeating an account"),
             ]
@@ -168,12 +188,14 @@ package struct DatasetView: Model {
     package var flags: [String: Int] = [:]
     package var leftOut: LeftOut?
     package var byContact: ByContact?
+    package var writable: Int?
     package var outdatedSince: Date?
     package var preparedRows: Int?
 
     package static let schemaNote: String =
         "added: the heading of each added column; groupTitles: the values of the parameter group; flags: of all rows; "
         + "preparedRows: in a glimpse, how far the node is while it reads all rows for a view; "
+        + "writable: the accounts with canWrite that a work list has, contacted or not; "
         + "offset: how many matching rows come before these; "
         + "outdatedSince: answers that came after this time may be missing from the counts and the choice of rows, while a large dataset is being checked"
     package init() {}

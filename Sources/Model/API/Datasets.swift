@@ -19,7 +19,11 @@ package struct AddDataset: APIOperation {
     @QueryItem(note: "normal if not given") package var priority: Lane? = nil
     @QueryItem(.length(0...200), note: "the name if not given") package var title: String? = nil
     @QueryItem(.length(0...2000)) package var about: String? = nil
-    @QueryItem(note: "a dataset of this name is replaced") package var replace: Bool = false
+    @QueryItem(
+        note:
+            "a dataset of this name is replaced; it keeps source, refused and contactedColumn unless they are given, and "
+            + "its encoding for a text that is not UTF-8")
+    package var replace: Bool = false
     @QueryItem(.range(1...CommonLimits.longestList), note: ChangeDataset.maxConnectionsNote)
     package var maxConnections: Int? = nil
     @QueryItem(.range(0...Int(Int32.max)), note: ChangeDataset.maxAgeNote) package var maxAgeSeconds: Int? = nil
@@ -30,13 +34,8 @@ package struct AddDataset: APIOperation {
     @QueryItem(.length(1...GroupList.longestText), note: AddDataset.titlesNote) package var sourceTitles: String? = nil
     @QueryItem(.range(0...Int(Int32.max)), note: "members of source that the file lacks because they have opted out")
     package var optedOut: Int? = nil
-    @QueryItem(note: "with replace, for a corrected file: the group stays, and so do new and left")
-    package var keepSource: Bool = false
-    @QueryItem(
-        .length(1...1000),
-        note: "a column with a date or any word for those who were contacted, besides contactedAt and contacted, or "
-            + "none; required if a heading such as Messaged has a tick in a row without a contact")
-    package var contactedColumn: String? = nil
+    @QueryItem(.length(1...4000), note: FileReading.refusedNote) package var refused: String? = nil
+    @QueryItem(.length(1...4000), note: FileReading.contactedNote) package var contactedColumn: String? = nil
 
     package init(name: String = "") { self.name = name }
 }
@@ -93,6 +92,8 @@ package struct PreviewDataset: APIOperation {
     @QueryItem(.length(1...10), note: FileReading.headerRowNote) package var headerRow: String? = nil
     @QueryItem(.length(1...32), note: "the dataset that this whole file would replace; it gives removedRows")
     package var replaces: String? = nil
+    @QueryItem(.length(1...4000), note: FileReading.refusedNote) package var refused: String? = nil
+    @QueryItem(.length(1...4000), note: FileReading.contactedNote) package var contactedColumn: String? = nil
 }
 
 package struct ListDatasets: APIOperation {
@@ -112,7 +113,7 @@ package struct ExportDataset: APIOperation {
     static let onlyNote: String =
         "only the rows with these verdicts or canWrite, with commas; new and left narrow that; never one marked doNotContact. "
         + "Verdicts and canWrite make a work list, which has no row flagged doubtful, demo, disputed, unconfirmed or "
-        + "conditional, and is 409 while a row of any dataset has an unknown word in flags"
+        + "conditional"
     static let notContactedNote: String =
         "true: a work list without those who are ticked in any dataset, or marked doNotContact, and with each account once"
 
@@ -142,6 +143,8 @@ package struct ListDatasetRows: APIOperation {
 }
 
 package struct ExportDatasetGraph: APIOperation {
+    static let columnsNote: String = "the own columns that it has: some of the dataset's graphColumns, with commas"
+
     package static let endpoint: Endpoint<Done> = Endpoint(
         Self(), .GET, "/v1/datasets/{name}/graph", "Who follows whom, by the lists of the dataset's accounts",
         access: .operator, answers: .text("application/graphml+xml", "An edge goes from the follower to the followed"),
@@ -152,10 +155,7 @@ package struct ExportDatasetGraph: APIOperation {
     @QueryItem(note: "graphml if not given") package var format: GraphFormat? = nil
     @QueryItem(note: "now if not given") package var asOf: Timestamp? = nil
     @QueryItem(note: "true: only the dataset's own accounts") package var within: Bool = false
-    @QueryItem(
-        .length(1...4000),
-        note: "headings of own columns, with commas, that it has besides those with numbers or repeated values")
-    package var columns: String? = nil
+    @QueryItem(.length(1...4000), note: ExportDatasetGraph.columnsNote) package var columns: String? = nil
     @QueryItem(note: ExportCounts.note) package var counts: Bool = false
 }
 
@@ -304,6 +304,14 @@ public struct Dataset: Model {
     public var columns: [String] = []
     /// The heading above the accounts.
     public var accountColumn: String = ""
+    /// The own columns that a graph has if they are named; `nil` if there are none.
+    public var graphColumns: [String]?
+    /// Where its file has refusals, as its upload has named them; `nil` if that has not.
+    public var refused: [String]?
+    /// The same for contacts.
+    public var contactedColumn: [String]?
+    /// The encoding that was named for its file; `nil` if none was.
+    public var encoding: String?
     /// When it was added or replaced.
     public var createdAt: Date = Date.distantPast
     /// All rows, the invalid ones included.
@@ -404,6 +412,8 @@ package struct DatasetPreview: Model {
         package var cells: [String] = []
         package var account: String?
         package var doubtful: Bool?
+        package var refused: Bool?
+        package var contacted: Bool?
 
         package static let schemaName: String = "DatasetPreviewRow"
         package static let schemaNote: String = "account: absent if the row is invalid"
@@ -416,13 +426,18 @@ package struct DatasetPreview: Model {
     package var rows: [Row] = []
     package var reading: FileReading?
     package var byPlatform: [String: Int] = [:]
-    package var contactedColumn: String?
+    package var values: [[String]] = []
+    package var possibleRefusals: [String]?
+    package var possibleContacts: [String]?
+    package var fault: String?
     package var senders: [String]?
     package var removedRows: Int?
 
     package static let schemaNote: String =
         "column: the number of the accounts' column, from 1; byPlatform: the rows that name an account there; "
-        + "contactedColumn: a heading that seems to say who was contacted; senders: those on Bluesky in the column via; "
+        + "rows: the first, and the first that have refused or were contacted; values: of each column, if they are few; "
+        + "possibleRefusals, possibleContacts: the places about which an upload would ask; "
+        + "fault: what else keeps its records from being read; senders: those on Bluesky in the column via; "
         + "removedRows: the rows of the replaced dataset that the file lacks"
     package init() {}
 }

@@ -39,5 +39,11 @@ public struct FileReading: Model {
     static let idColumnNote: String = "the heading of the accounts' ids, its number from 1, or none; found if not given"
     static let encodingNote: String = "such as Windows-1252, for a text without a byte-order mark; UTF-8 if not given"
     static let headerRowNote: String = "the row of the headings, from 1, or none; found if not given"
+    static let refusedNote: String =
+        "who has refused, besides those marked doNotContact: HEADING for a tick, HEADING=VALUE, HEADING=* for any text, "
+        + "sheet:NAME, all or none. Repeat it, or give one on each line. An upload that asks dm needs it if the file "
+        + "seems to have such records"
+    static let contactedNote: String =
+        "who was contacted, besides contactedAt and contacted: like refused, but without sheet:NAME and all"
     package init() {}
 }

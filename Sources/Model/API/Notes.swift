@@ -151,7 +151,7 @@ public struct AccountContacts: Model {
 public struct MarkedAccount: Model {
     /// Its last known name, or else its id.
     public var account: String = ""
-    /// Its id.
+    /// Its id. In an export it is empty until a check has found one.
     public var accountID: String = ""
     /// When it was marked.
     public var markedAt: Date = Date.distantPast

@@ -20,10 +20,15 @@ public struct Problem: Model {
     public var throttled: Bool?
     /// On the refusal of a file: the command's options that would read it, or an empty text if none are known.
     public var readingOptions: String?
+    /// On the refusal of a file: the values of `refused` for the places that seem to say who has refused.
+    public var possibleRefusals: [String]?
+    /// The same for `contactedColumn`.
+    public var possibleContacts: [String]?
 
     package static let schemaNote =
         "RFC 9457; field: the offending field as a path; outcome: on 500, 503 and 504; throttled: on a 429 for a throttled client; "
-        + "readingOptions: on the refusal of a file"
+        + "readingOptions: on the refusal of a file; possibleRefusals, possibleContacts: the values of refused and "
+        + "contactedColumn that it asks about"
     package init() {}
 
     /// Creates a problem.

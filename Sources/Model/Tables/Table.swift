@@ -38,6 +38,8 @@ package struct ReadingChoices: Sendable {
     package var sheet: String?
     /// The encoding of a text without a byte-order mark; `nil` for UTF-8.
     package var encoding: String?
+    /// The encoding of the file that this one corrects. It applies to a text that is not UTF-8, if no other is named.
+    package var earlierEncoding: String?
     /// The line of the headings, from 1, or `none`.
     package var headerRow: String?
     /// Whether the user has confirmed that the file's earlier answers belong to this column, even if another column
@@ -45,6 +47,8 @@ package struct ReadingChoices: Sendable {
     package var areAnswersOwn: Bool = false
     /// Whether an answer table's column `groups` is renewed. Otherwise it is kept like the owner's columns.
     package var renewsGroups: Bool = false
+    package var records: RecordPlaces = RecordPlaces()
+    package var recordUse: RecordSurvey.Use = .answers
     /// Whether the columns of earlier answers are recognised. Otherwise they are read like the owner's.
     var findsAnswers: Bool = true
 
@@ -84,6 +88,7 @@ package struct ReadingOptions: Sendable {
     /// Whether a row that has lost its id goes by its `currentName`. The caller must then flag it `renamed` itself.
     package var followsRenames: Bool = false
     private(set) var chosen: SharedPlan?
+    private(set) var sheetLists: [SheetList]?
 
     package init(purpose: Purpose, choices: ReadingChoices = ReadingChoices(), scratchFolder: String) {
         self.purpose = purpose
@@ -98,6 +103,7 @@ package struct ReadingOptions: Sendable {
     package func repeating(_ layout: TableLayout) -> ReadingOptions {
         var options: ReadingOptions = self
         options.chosen = layout.chosen
+        options.sheetLists = layout.sheetLists
         return options
     }
 }

@@ -18,6 +18,8 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     package internal(set) var isAboutInvalidBytes: Bool = false
     /// If two columns hold accounts, their numbers from 1.
     package internal(set) var rivalColumns: [Int] = []
+    /// The places that seem to hold records, and about which it asks.
+    package internal(set) var question: RecordPlaces = RecordPlaces()
 
     /// Whether the description goes on after the cause.
     package var hasAdvice: Bool { !advice.isEmpty || remedy != nil }

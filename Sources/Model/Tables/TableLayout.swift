@@ -13,6 +13,8 @@ package struct TableLayout: Sendable {
     package var notes = ReadingNotes()
     package var shape = FileShape()
     var chosen: SharedPlan?
+    /// The places that the owner has named, and the other sheets that may be such places.
+    var records: RecordPlaces = RecordPlaces(), sheetLists: [SheetList] = []
 
     package init(headings: [String], accountColumn: Int) {
         self.headings = headings

@@ -78,4 +78,6 @@ package enum StateVersion {
     /// From this version on, every wait for a confirmation ends, and a verdict that is asked again for doubt is flagged. Added
     /// the roles of clients.
     package static let endingWaits: UInt32 = 17
+    /// From this version on, a dataset remembers its file's encoding, and where the file has refusals and contacts.
+    package static let namedRecords: UInt32 = 17
 }

@@ -17,6 +17,8 @@ package struct HTTPProblem: Error, Equatable, Sendable {
     var isThrottle: Bool = false
     /// Set if a file is refused: the options that would read it, which may be none.
     package var readingOptions: String?
+    /// The places of a refused file that seem to hold refusals, and contacts.
+    package var possibleRefusals: [String] = [], possibleContacts: [String] = []
     /// The methods that the path supports; for `405`.
     var allow: [String] = []
     /// Whether the connection ends with this answer.
@@ -48,6 +50,8 @@ extension HTTPProblem {
         if !reasons.isEmpty { body.reasons = reasons }
         if isThrottle { body.throttled = true }
         body.readingOptions = readingOptions
+        if !possibleRefusals.isEmpty { body.possibleRefusals = possibleRefusals }
+        if !possibleContacts.isEmpty { body.possibleContacts = possibleContacts }
         return body.jsonBytes
     }
 

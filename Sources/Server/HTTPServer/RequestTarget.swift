@@ -33,8 +33,12 @@ package struct RequestTarget: Equatable, Sendable {
             else {
                 return .invalidRequest("The query holds a percent-escape that cannot be decoded.")
             }
-            guard !query.contains(where: { $0.name == name }) else {
-                return .invalidRequest("A query parameter appears twice.", field: name)
+            if let earlier = query.firstIndex(where: { $0.name == name }) {
+                guard Self.lists.contains(name) else {
+                    return .invalidRequest("A query parameter appears twice.", field: name)
+                }
+                query[earlier].value += "\n" + value
+                continue
             }
             query.append((name, value))
             guard query.count <= Self.parameters else { return .invalidRequest("There are too many query parameters.") }
@@ -44,9 +48,11 @@ package struct RequestTarget: Equatable, Sendable {
 
     /// Maximum number of query parameters; more than any route has.
     private static let parameters = 32
+    /// These may be repeated. Their values become the lines of one.
+    private static let lists: [String] = ["contactedColumn", "refused"]
     private static let prose: [String] = [
-        "about", "by", "cells", "column", "contactedColumn", "group", "idColumn", "q", "sheet", "sort", "source",
-        "sourceTitles", "title", "words",
+        "about", "by", "cells", "column", "columns", "contactedColumn", "group", "idColumn", "q", "refused", "sheet",
+        "sort", "source", "sourceTitles", "title", "words",
     ]
 
     package static func == (left: RequestTarget, right: RequestTarget) -> Bool {

@@ -93,6 +93,9 @@ static const struct {
     {"progress.js", (const unsigned char[]){
         #embed "../Pages/Assets/Console/progress.js" suffix(, 0)
     }},
+    {"records.js", (const unsigned char[]){
+        #embed "../Pages/Assets/Console/records.js" suffix(, 0)
+    }},
     {"requirements.js", (const unsigned char[]){
         #embed "../Pages/Assets/Console/requirements.js" suffix(, 0)
     }},

@@ -124,6 +124,9 @@ async function checkPicture(page) {
 }
 await tab.click("#tab-graph");
 await tab.reload();
+await tab.shows("#network-colour", /^Answer$/);
+await tab.click("#graph-columns [value=party]");
+await tab.shows("#network-colour", /party/);
 await checkPicture(tab);
 await tab.click("#save-picture");
 const picture = readFileSync(await saved(".svg"), "utf8");
@@ -212,7 +215,16 @@ await tab.shows("#organisers", /ben/);
 await checkLayout(tab, "duties");
 
 step("check writes the same picture into a file that needs no network");
-const check = run("check", binary, ["check", `${folder}/corrected.csv`, "--ask", "dm,followings", "--graph", `${folder}/follows.html`]);
+const check = run("check", binary, [
+  "check",
+  `${folder}/corrected.csv`,
+  "--ask",
+  "dm,followings",
+  "--graph",
+  `${folder}/follows.html`,
+  "--columns",
+  "party",
+]);
 await until("check has ended", () => check.exitCode !== null);
 assert.equal(check.exitCode, 0);
 const file = await browser.open(`file://${folder}/follows.html`);

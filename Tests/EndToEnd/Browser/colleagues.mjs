@@ -101,11 +101,11 @@ writeFileSync(`${folder}/press.csv`, `account,beat,Messaged?\n${lines.join("\n")
 await ben.go(base);
 await ben.fill("#senders", "me.example, friend.example");
 await ben.choose("#file", `${folder}/press.csv`);
-await ben.shows("#findings", /If the column “Messaged\?” says who was contacted/);
+await ben.shows("#findings", /The file may say who was contacted/);
 await ben.click("#agreed");
 await until("only the column is missing", () => ben.evaluate(`document.querySelector("#upload-form :invalid")?.id === "contacted-column"`));
 await ben.fill("#contacted-column", "Messaged?");
-await ben.shows("#findings", /as contacted according to the column “Messaged\?”/);
+await ben.shows("#findings", /contacts: 1 row by "Messaged\?"/);
 await ben.click("#start");
 await ben.shows("#noVolunteer-x", /dmcheck work --checker x .*--data \//);
 const secret = "s".repeat(43);

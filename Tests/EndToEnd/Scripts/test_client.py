@@ -254,6 +254,7 @@ class ClientTest(unittest.TestCase):
         self.assertEqual(len(export.stdout.splitlines()), 2)
         self.assertIn("left out: 2 rows flagged demo", export.stderr)
         self.assertIn(" 3 exported rows are made up", self.shell("dmcheck dataset export people -o all.xlsx").stderr)
-        self.assertEqual(self.shell("dmcheck dataset export people --only protected").stderr, "")
+        self.assertEqual(self.shell("dmcheck dataset export people --only protected").stderr,
+                         "refusals: those that any dataset has marked doNotContact\n")
         self.shell(shown.splitlines()[-1])
         self.assertNotIn("made up", self.shell("dmcheck dataset show people").stdout)

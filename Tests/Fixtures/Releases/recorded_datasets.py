@@ -228,7 +228,7 @@ def fill_groups(node: Node) -> list[str]:
     for name in ("field", "echo"):
         node.call("POST", f"/v1/datasets/{name}/rechecks", {})
     until(finished)
-    upload(node, "field", file({**field, "dov": []}), replace="true", keepSource="true")
+    upload(node, "field", file({**field, "dov": []}), replace="true")
     until(finished)
     return [f"datasets/{name}{part}" for name in ("field", "echo") for part in ("", "/rows", "/changes?format=ndjson")]
 

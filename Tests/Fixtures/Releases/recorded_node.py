@@ -26,7 +26,7 @@ has_jobs = "cluster-secret" in subprocess.run([program, "--help"], capture_outpu
 # Whether it has state version 9.
 has_senders = "--from" in subprocess.run([program, "dataset", "add", "--help"], capture_output=True, text=True).stdout
 # Whether it has state version 10.
-has_contacts: bool = "--keep-source" in subprocess.run([program, "dataset", "add", "--help"], capture_output=True, text=True).stdout
+has_contacts: bool = "--contacted-column" in subprocess.run([program, "dataset", "add", "--help"], capture_output=True, text=True).stdout
 # Whether it has state version 11.
 has_eras: bool = "--shard" in subprocess.run([program, "shard", "recover", "--help"], capture_output=True, text=True).stdout
 # Whether it keeps the addresses of its peers' names, as it does since 0.6.0. That release also added this option.

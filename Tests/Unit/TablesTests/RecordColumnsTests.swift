@@ -1,3 +1,4 @@
+import Packing
 import Tables
 import Testing
 import Values
@@ -6,6 +7,31 @@ import Values
 struct RecordColumnsTests {
     private static func marks(_ text: String) async throws -> [Bool] {
         try await Table(text).rows.map { $0.lasting.marks.contains(.doNotContact) }
+    }
+
+    /// Reads a file as for a work list.
+    private static func survey(_ bytes: [UInt8], _ places: RecordPlaces = RecordPlaces()) async throws -> (
+        marks: [Bool], survey: RecordSurvey
+    ) {
+        var choices = ReadingChoices()
+        (choices.records, choices.recordUse) = (places, .workList)
+        let table = try await Table(bytes, .dataset, choices)
+        var survey = RecordSurvey(for: .workList)
+        survey.add(table.rows, of: table.layout)
+        return (table.rows.map { $0.lasting.marks.contains(.doNotContact) }, survey)
+    }
+
+    private static func survey(_ text: String, refused: String...) async throws -> (marks: [Bool], survey: RecordSurvey)
+    {
+        try await survey(Array(text.utf8), RecordPlaces(refused: refused))
+    }
+
+    /// The places that the question names, which must then read the file without another refusal.
+    private static func question(_ text: String) async throws -> (places: RecordPlaces, marks: [Bool]) {
+        let places: RecordPlaces = try await survey(text).survey.question
+        let answered = try await survey(Array(text.utf8), places)
+        #expect(answered.survey.refusal() == nil)
+        return (places, answered.marks)
     }
 
     private static func withReach(_ cells: String) -> String {
@@ -20,13 +46,15 @@ struct RecordColumnsTests {
             ("no,open", ["canWrite=no"]),
         ] as [(String, [String])])
     func typedOver(cells: String, words: [String]) async throws {
-        let row = try #require(try await Table(Self.withReach(cells)).rows.first)
-        #expect(row.unknownFlag == words.first)
+        let asked: [String] = words.isEmpty ? [] : ["flags=" + words.joined(separator: " ")]
+        let alone = try await Self.question(Self.withReach(cells))
+        #expect(alone.places.refused == asked && alone.marks == [!words.isEmpty])
         let untouched = (1...10).map {
             "\nb\($0).example,did:plc:b\($0),b\($0).example,dm,yes,open,me.example,no,no,2020-01-01T00:00:00Z,"
         }
-        let rows = try await Table(Self.withReach(cells) + untouched.joined()).rows
-        #expect(rows.first?.lasting.words == words && rows.compactMap(\.unknownFlag) == Array(words.prefix(1)))
+        let text: String = Self.withReach(cells) + untouched.joined()
+        #expect(try await Table(text).rows.first?.lasting.words == words)
+        #expect(try await Self.question(text).places.refused == asked)
     }
 
     @Test(
@@ -37,18 +65,21 @@ struct RecordColumnsTests {
         ])
     func column(heading: String) async throws {
         let cells = [
-            "TRUE", "x", "2026-01-02", "asked twice", "", "No", "FALSE", "FALSCH", "0", "-", "NA", "N", "nein",
+            "TRUE", "x", "2026-01-02", "01/02/2026", "t", "1.0", "Oui", "✔️", "", "No", "FALSE", "FALSCH", "0", "-",
+            "NA",
+            "N", "nein", "f", "0.0", "N/A", "None", "NÃO",
         ]
         let rows = cells.enumerated().map { "a\($0).example,\($1)\n" }.joined()
-        #expect(try await Self.marks("handle,\(heading)\n\(rows)") == cells.indices.map { $0 < 4 })
+        let (marks, survey) = try await Self.survey("handle,\(heading)\n\(rows)")
+        #expect(marks == cells.indices.map { $0 < 8 } && survey.refusal() == nil)
     }
 
     @Test(
-        "so is that word in why",
+        "so is that word in any cell",
         arguments: [
             "handle,why\na.example,Do not contact",
             "handle,accountID,verdict,canWrite,why,flags\na.example,did:plc:a,dm,no,doNotContact,",
-            withReach("doNotContact,open"),
+            withReach("doNotContact,open"), "handle,Tags\na.example,vip;DoNotContact",
         ])
     func reason(text: String) async throws {
         #expect(try await Self.marks(text) == [true])
@@ -75,25 +106,107 @@ struct RecordColumnsTests {
         ] as [(String, [String], Bool)])
     func typedOverAnswer(cells: String, words: [String], isMarked: Bool) async throws {
         let rows = (0...10).map { "\nb\($0).example,did:plc:b\($0),\($0 == 0 ? cells : "dm,yes"),open,," }
-        let table = try await Table("handle,accountID,verdict,canWrite,why,checkedAt,flags" + rows.joined())
-        let row = try #require(table.rows.first)
-        #expect(row.lasting.words == words && row.unknownFlag == words.first)
+        let text: String = "handle,accountID,verdict,canWrite,why,checkedAt,flags" + rows.joined()
+        let row = try #require(try await Table(text).rows.first)
+        #expect(row.lasting.words == words)
+        #expect(try await Self.question(text).places.refused == words.map { "flags=\($0)" })
         #expect(row.lasting.marks.contains(.doNotContact) == isMarked)
     }
 
     @Test(
-        "a refusal that would mark nobody is an error",
+        "a named place selects its rows",
         arguments: [
-            ("Do not contact", "", true), ("Opted out", "", true), ("Budget", "", false),
-            ("Budget", "a.example (old),x", true), ("Budget", "a.example (old),no", false), ("Budget", "N/A,x", false),
-            ("Budget", "handle,doNotContact", false),
+            ("stop", "100"), ("Status=LEFT", "110"), ("Status=vip; left", "010"), ("status=*", "111"), ("a=b", "001"),
+            ("a=b=x", "001"), ("all", "111"), ("none", "000"),
         ])
-    func lostRefusal(otherSheet: String, row: String, isRefused: Bool) async throws {
-        let table = try await Table("handle,doNotContact\na.example,\nb.example,x\n\(row)")
-        var layout: TableLayout = table.layout
-        layout.notes.otherSheets = [otherSheet]
-        let outcome: Void? = try? RecordColumns.requireEveryRefusal(in: table.rows, of: layout)
-        #expect((outcome == nil) == isRefused)
+    func named(place: String, marked: String) async throws {
+        let text = "handle,Stop,Status,a=b\na.example,x,left,\nb.example,no,vip; left,\nc.example,,left early,x"
+        let (marks, survey) = try await Self.survey(text, refused: place)
+        #expect(marks == marked.map { $0 == "1" } && survey.refusal() == nil)
+    }
+
+    @Test("other text in a column of ticks marks nobody, and refuses the file until she says what counts")
+    func otherText() async throws {
+        let text = "handle,doNotContact\na.example,x\nb.example,not yet\nc.example,by phone"
+        let (marks, survey) = try await Self.survey(text)
+        let message: String = try #require(survey.refusal()).description
+        #expect(marks == [true, false, false])
+        for part in [#""not yet", "x", "by phone""#, #""doNotContact=VALUE""#, #""doNotContact=*""#] {
+            #expect(message.contains(part))
+        }
+        let named = try await Self.survey(text, refused: "doNotContact=by phone")
+        #expect(named.marks == [true, false, true] && named.survey.refusal() == nil)
+        #expect(
+            try await Self.survey(text, refused: "Stop").survey.refusal()?.description.contains(#"lacks "Stop""#)
+                == true)
+    }
+
+    @Test(
+        "a guess asks, and marks nobody",
+        arguments: [
+            ("Do not DM", "x", "Do not DM"), ("unsubscribed_at", "2026-01-02", "unsubscribed_at"),
+            ("\"Ne pas\ncontacter\"", "oui", "Ne pas contacter"), ("noDMs", "1", "noDMs"),
+            ("Don’t write", "y", "Don’t write"),
+            ("Opted out", "by phone", "Opted out=by phone"), ("status", "Unsubscribed", "status=Unsubscribed"),
+            ("Tags", "vip; DNC", "Tags=DNC"), ("note", "Do not contact", "note=Do not contact"),
+            ("Opted out", "no", nil),
+            ("Flags", "VIP", nil), ("Articles written", "1", nil), ("name", "Dontae", nil), ("bio", "no DMs", nil),
+            ("mail", "donotcontact@example.com", nil), ("about", "I do not know what to write in here", nil),
+        ] as [(String, String, String?)])
+    func guess(heading: String, cell: String, place: String?) async throws {
+        let text = "handle,\(heading)\na.example,\(cell)\nb.example,"
+        #expect(try await Self.marks(text) == [false, false])
+        let (places, marks) = try await Self.question(text)
+        #expect(places == RecordPlaces(refused: place.map { [$0] } ?? []) && marks == [place != nil, false])
+        #expect(try await Self.survey(text, refused: "none").survey.refusal() == nil)
+    }
+
+    @Test("it asks about no row that is marked or contacted anyway, and names a column of reasons as a whole")
+    func questions() async throws {
+        let text = "handle,Refused,doNotContact,DM sent,contactedAt,state\na.example,x,x,,,\nb.example,,,x,x,\n"
+        #expect(try await Self.question(text + "c.example,,,,,not contacted").places.isEmpty)
+        #expect(
+            try await Self.question(text + "c.example,,,x,,messaged").places.contacted == ["DM sent", "state=messaged"])
+        let reasons = "handle,Opt-out\na.example," + (1...40).map { "\nb\($0).example,reason \($0)" }.joined()
+        let (places, marks) = try await Self.question(reasons)
+        #expect(places.refused == ["Opt-out=*"] && marks.count { $0 } == 40)
+    }
+
+    @Test("one refusal names all places, and all refusals that would mark nobody")
+    func oneRefusal() async throws {
+        let rows = [
+            "a.example,,x,", "b.example,,,x", "c.example (old),x,,", "d.example (old),,x,", "N/A,x,,",
+            "e.example (old),no,,",
+        ]
+        let header = "handle,doNotContact,Blocklist,Messaged"
+        let text: String = ([header] + rows + [header]).joined(separator: "\n")
+        let refusal: TableError = try #require(try await Self.survey(text).survey.refusal())
+        #expect(refusal.question == RecordPlaces(refused: ["Blocklist"], contacted: ["Messaged"]))
+        #expect(refusal.description.matches(of: /row (\d) "/).map(\.1) == ["4", "5"])
+    }
+
+    @Test("a sheet of refusals selects the rows that are also on it", arguments: ["Unsubscribed", "Budget"])
+    func sheet(name: String) async throws {
+        func sheet(_ cells: [String]) -> String {
+            "<worksheet><sheetData>\(cells.map { #"<row><c t="str"><v>\#($0)</v></c></row>"# }.joined())</sheetData></worksheet>"
+        }
+        let links: [String] = ["a", "b"].map { #"<Relationship Id="\#($0)" Type="/worksheet" Target="\#($0).xml"/>"# }
+        func book(_ first: String, _ second: String) -> [UInt8] {
+            Packing.zip([
+                "xl/workbook.xml":
+                    #"<workbook><sheet name="\#(first)" r:id="a"/><sheet name="\#(second)" r:id="b"/></workbook>"#,
+                "xl/_rels/workbook.xml.rels": "<R>\(links.joined())</R>",
+                "xl/a.xml": sheet(["handle", "a.example", "b.example"]),
+                "xl/b.xml": sheet(["@B.example", "c.example"]),
+            ])
+        }
+        for (bytes, marks) in [(book("People", name), [false, true]), (book(name, "People"), [true, true])] {
+            let asked = try await Self.survey(bytes)
+            #expect(asked.marks == [false, false])
+            #expect(asked.survey.question.refused == (name == "Budget" ? [] : ["sheet:\(name)"]))
+            let named = try await Self.survey(bytes, RecordPlaces(refused: ["sheet:\(name)"]))
+            #expect(named.marks == marks && named.survey.refusal() == nil)
+        }
     }
 
     @Test("contacted counts like contactedAt, and a date wins over a tick")
@@ -103,17 +216,6 @@ struct RecordColumnsTests {
         let records = RecordColumns(of: table.layout)
         #expect(table.rows.map(records.contact) == [.yes(at: Timestamp("2026-01-02T00:00:00Z")), .yes(at: nil), .no])
         #expect(records.all == [1, 2, 3])
-    }
-
-    @Test(
-        "an unknown word in flags is reported, unless its row is marked",
-        arguments: [
-            ("flags", "renamed refused", "refused"), ("flags", "doNotContact vip", nil), ("flags", "NA", nil),
-            ("Flags", "stop", "stop"), ("feature_flags", "beta", nil), ("Refused", "x", "Refused"),
-            ("Opted out?", "no", nil),
-        ] as [(String, String, String?)])
-    func unknownWord(heading: String, cell: String, word: String?) async throws {
-        #expect(try await Table("handle,\(heading)\na.example,\(cell)").rows.first?.unknownFlag == word)
     }
 
     @Test("an id is unproven if it is the owner's and its column was not named, or was doubted before")

@@ -70,7 +70,7 @@ extension AnswerCells {
         var choice: Choice = answered.answer == nil ? .empty : .wanted
         var unsureFlag: AnswerFlag?
         switch filter.omission(of: answered) {
-        case nil, .marked, .contacted, .contactedElsewhere, .repeated: break
+        case nil, .marked, .unknownWord, .contacted, .contactedElsewhere, .repeated: break
         case .flagged(let flag): (choice, unsureFlag) = (.unsure, flag)
         case .otherAnswer: choice = .unwanted
         }

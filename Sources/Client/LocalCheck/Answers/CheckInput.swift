@@ -23,8 +23,7 @@ struct CheckInput: Sendable {
     private(set) var hasPaidAnswers: Bool = false
     /// The lines that have the flag `doNotContact`, and those that have `contactedElsewhere`.
     private(set) var markedLines: [Int] = [], linesContactedElsewhere: [Int] = []
-    /// Why no work list can be made of the file.
-    private(set) var unknownFlag: TableError?
+    private(set) var survey: RecordSurvey = RecordSurvey(for: .answers)
     /// Whether a row has an id that may not belong to its name.
     private(set) var hasUnprovenIDs: Bool = false
     /// The number of rows that an update adds.
@@ -73,7 +72,7 @@ struct CheckInput: Sendable {
         var byPlatform: [Platform: Int] = [:]
         var found: (rows: Int, hasPaid: Bool, marked: [Int], elsewhere: [Int]) = (0, false, [], [])
         var undated: TableRow?
-        var withUnknownFlag: TableRow?
+        var survey = RecordSurvey(for: source.choices.recordUse)
         var hasUnprovenIDs: Bool = false
         var held: HeldRows? = holdsRows ? HeldRows(ofFile: source.file) : nil
         do {
@@ -95,7 +94,7 @@ struct CheckInput: Sendable {
                 found.marked += rows.filter { $0.lasting.marks.contains(.doNotContact) }.map(\.line)
                 found.elsewhere += rows.filter { $0.isContactedElsewhere(alsoBy: flagColumns) }.map(\.line)
                 undated = undated ?? rows.first(where: Self.hasUndatedPaidAnswer)
-                withUnknownFlag = withUnknownFlag ?? rows.first { $0.unknownFlag != nil }
+                survey.add(rows, of: soFar)
                 hasUnprovenIDs = hasUnprovenIDs || rows.contains(where: \.hasUnprovenID)
                 found.hasPaid = found.hasPaid || rows.contains(where: Self.hasPaidAnswer)
                 for user in rows.compactMap(\.user) { byPlatform[user.screenName.platform, default: 0] += 1 }
@@ -110,7 +109,7 @@ struct CheckInput: Sendable {
         digest = first?.digest ?? hash.finalize()
         self.byPlatform = byPlatform
         self.hasUnprovenIDs = hasUnprovenIDs
-        unknownFlag = withUnknownFlag.map { TableError.unknownFlag($0.unknownFlag ?? "", line: $0.line) }
+        self.survey = survey
         heldRows = held?.batches
         self.undated = undated.map { ($0.line, $0.earlier?.checkedAt ?? "") }
         (rows, hasPaidAnswers, markedLines, linesContactedElsewhere) = found
@@ -130,7 +129,29 @@ struct CheckInput: Sendable {
             for other in inputs { try input.requireCompatible(with: other) }
             inputs.append(input)
         }
+        try requireClearRecords(in: inputs, of: source)
         return inputs
+    }
+
+    /// - Parameter inputs: the same file, read for each column of accounts.
+    static func requireClearRecords(in inputs: [CheckInput], of source: SourceOptions) throws {
+        var survey: RecordSurvey = inputs[0].survey
+        for other in inputs.dropFirst() { survey.merge(other.survey) }
+        let lacksContacts: Bool =
+            source.needsContacts && !RecordColumns(of: inputs[0].layout).hasContacts
+            && inputs.allSatisfy(\.linesContactedElsewhere.isEmpty)
+        let mayHaveContacts: Bool = !survey.question.contacted.isEmpty
+        let fault: String =
+            "--not-contacted would leave nobody out, because the list has no column contactedAt or contacted; name "
+            + "yours with --contacted-column. If you have written to nobody yet, add an empty one, or leave "
+            + "--not-contacted out"
+        let refusals: [TableError?] =
+            [survey.refusal(also: lacksContacts && !mayHaveContacts ? fault : nil)]
+            + inputs.dropFirst().map { $0.survey.refusal() }
+        guard let refusal = refusals.compactMap(\.self).first else { return }
+        var failure = CommandFailure(source.name, refusal)
+        failure.needsContacts = lacksContacts && mayHaveContacts
+        throw failure
     }
 
     /// The members of a group as a new table; `nil` if the source is no group.

@@ -58,7 +58,7 @@ struct CheckOutput: Sendable {
         self.plan = plan
         self.inputs = inputs
         self.exclusions = exclusions
-        contacted = plan.filter.leavesRowsOut ? try await ContactMarks(contactedIn: inputs, for: plan) : ContactMarks()
+        contacted = plan.filter.leavesRowsOut ? try await ContactMarks(contactedIn: inputs) : ContactMarks()
         try await exclusions.requireNoStray(in: inputs)
         self.keptColumns = keptColumns
         sets = Self.answerHeadings(for: inputs.map(\.layout), beside: keptColumns.map { layout.headings[$0] }, plan)

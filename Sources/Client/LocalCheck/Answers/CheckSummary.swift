@@ -36,6 +36,10 @@ struct CheckSummary: Encodable, Sendable {
     private(set) var byVerdict: [String: Int] = [:]
     /// `nil` without senders.
     private var byCanWrite: Dataset.ByCanWrite?
+    /// The rows with `canWrite` that a work list has, contacted or not.
+    private var writable: Int = 0
+    /// For a work list: where the file's refusals came from.
+    private var refusals: String?
     private var byWhy: [String: Int]?
     /// The table of `--update`.
     private let updated: String?
@@ -91,7 +95,7 @@ struct CheckSummary: Encodable, Sendable {
         case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice
         case group, withoutDetails, byCanWrite, byWhy, doubtfulLeftOut, flaggedLeftOut, otherColumns, doubtfulIDs
         case doNotContactLeftOut, exceptLeftOut, roundedIDs, notes, contactedLeftOut, contacted, repeatedLeftOut
-        case repeated, closingWarnings
+        case repeated, closingWarnings, refusals
     }
 
     init(_ plan: CheckPlan, of file: SourceFile, layout: TableLayout, dataset: Dataset?) {
@@ -102,6 +106,7 @@ struct CheckSummary: Encodable, Sendable {
         withoutDetails = plan.source.details ? 0 : nil
         column = layout.headings[layout.accountColumn]
         var read: ReadingNotes = layout.notes
+        read.otherSheets = layout.unreadSheets
         // A copy of the file keeps the formulas themselves.
         if plan.isLikeInput { read.hints.removeAll { $0 == layout.notes.formulaWarning } }
         reading = FileReading(read)
@@ -156,11 +161,11 @@ struct CheckSummary: Encodable, Sendable {
         for (flag, count) in rows.unsure { flaggedLeftOut[flag.rawValue] = count }
         doubtfulLeftOut = rows.unsure[.doubtful] ?? 0
         doNotContactLeftOut = rows.marked
+        if plan.filter.isWorkList {
+            refusals = isOfFile ? input.survey.sourcesOfRefusals : "none are known, because no file of yours was read"
+        }
         if plan.filter.notContacted {
             (contactedLeftOut, repeatedLeftOut) = (rows.contacted, rows.repeated)
-            if RecordColumns(of: input.layout).contacts.isEmpty {
-                closingWarnings.append("--not-contacted found no column contactedAt or contacted in this list")
-            }
         } else if plan.filter.only != nil {
             (contacted, repeated) = (rows.contacted, rows.repeated)
         }
@@ -178,6 +183,7 @@ struct CheckSummary: Encodable, Sendable {
         for flag in row.flags { byFlag[flag.rawValue, default: 0] += 1 }
         if let verdict = row.answer?.verdict { byVerdict[verdict.name, default: 0] += 1 }
         byCanWrite?.count(row.reach.canWrite)
+        if byCanWrite != nil, RowFilter.writable.keeps(row) { writable += 1 }
         if let why = row.reach.why { byWhy?[why.rawValue, default: 0] += 1 }
         if row.answer?.showsProfile == true, row.profile?.followersCount == nil { withoutDetails? += 1 }
         if row.flags.contains(.invalid) { invalid += 1 }
@@ -270,8 +276,10 @@ extension CheckSummary {
             guard byCanWrite.yes + byCanWrite.no > 0 else { return "It is not known whom you can write to" }
             let known: Int = byCanWrite.yes + byCanWrite.no
             let rest: String = rows > known ? "; no answer for \(Wording.count(rows - known, "more row"))" : ""
+            let unsure: String =
+                writable < byCanWrite.yes ? "; for \(byCanWrite.yes - writable) more the answer is not sure enough" : ""
             return
-                "You can write to \(byCanWrite.yes) of \(Wording.count(known, hasRepeats ? "row" : "account"))\(rest)"
+                "You can write to \(writable) of \(Wording.count(known, hasRepeats ? "row" : "account"))\(unsure)\(rest)"
                 + effectOfFilters
         }
         let answered: Int = byVerdict.values.reduce(0, +)
@@ -344,7 +352,8 @@ extension CheckSummary {
         let table: String = [output, rowsWritten.map { Wording.count($0, "row") }].compactMap(\.self).joined(
             separator: ", with ")
         return Self.line(of: [("answers", table), ("graph", edges ?? ""), ("note", advice ?? "")])
-            + Self.line(of: [("left out", leftOut.joined(separator: ", "))]) + contactFacts + notes.map { ("note", $0) }
+            + Self.line(of: [("left out", leftOut.joined(separator: ", "))])
+            + Self.line(of: [("refusals", refusals ?? "")]) + contactFacts + notes.map { ("note", $0) }
     }
 
     private var unsureRows: [String] {

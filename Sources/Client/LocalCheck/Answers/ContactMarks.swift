@@ -1,5 +1,3 @@
-import CommandIO
-import Datasets
 import ShardMessages
 import Tables
 import Values
@@ -24,40 +22,17 @@ struct ContactMarks: Sendable {
     }
 
     /// Those who have a tick in a column of contacts, or the flag `contactedElsewhere`.
-    ///
-    /// - Throws: if the file does not tell for certain whom the filter must leave out.
-    init(contactedIn inputs: [CheckInput], for plan: CheckPlan) async throws {
+    init(contactedIn inputs: [CheckInput]) async throws {
         for input in inputs where !input.isOfPages {
             lines.formUnion(input.linesContactedElsewhere)
-            do { try await addContacts(in: input, for: plan.filter) } catch let error as TableError {
-                throw CommandFailure(plan.source.name, error)
+            let records = RecordColumns(of: input.layout)
+            guard records.hasContacts else { continue }
+            try await input.forEachBatch(withExcepted: true) { rows in
+                lines.formUnion(
+                    rows.map(\.table).filter { !$0.isBesideList && records.contact(in: $0) != .no }.map(\.line))
             }
         }
         try await spread(in: inputs)
-    }
-
-    private mutating func addContacts(in input: CheckInput, for filter: RowFilter) async throws {
-        if filter.isWorkList, let error = input.unknownFlag { throw error }
-        let records = RecordColumns(of: input.layout)
-        let deciding: [Int] = records.marks + (filter.notContacted ? records.contacts : [])
-        let columns = try ContactColumns(of: input.layout)
-        guard filter.isWorkList || !deciding.isEmpty || !records.contacts.isEmpty else { return }
-        try await input.forEachBatch(withExcepted: true) { batch in
-            let rows: [TableRow] = batch.map(\.table).filter { !$0.isBesideList }
-            try records.requireValues(in: rows, columns: deciding)
-            lines.formUnion(rows.filter { records.contact(in: $0) != .no }.map(\.line))
-            if filter.isWorkList { try RecordColumns.requireEveryRefusal(in: rows, of: input.layout) }
-            guard filter.notContacted else { return }
-            try columns.requireNoUnreadTick(in: rows, of: input.layout) {
-                "if \(TableError.quoted($0)) records your contacts, head it contacted, and otherwise give it a heading "
-                    + "that says something else"
-            }
-        }
-        guard filter.notContacted, records.contacts.isEmpty, input.markedLines.isEmpty, lines.isEmpty else { return }
-        throw TableError(
-            "--not-contacted would leave nobody out, because the list has no column contactedAt or contacted; give "
-                + "the column of your contacts one of these headings. If you have written to nobody yet, add an "
-                + "empty one, or leave --not-contacted out")
     }
 
     /// Finds the accounts of the lines that are known so far.

@@ -59,6 +59,7 @@ struct TableUpdate {
                 senders.formUnion(via.split(separator: " ").compactMap { AccountCell.account(in: String($0)) })
             }
         }
+        try CheckInput.requireClearRecords(in: [input], of: plan.source)
         earlierSenders = senders.sorted()
         earlierTitles = titles.sorted()
         areTitlesFilledIn = members.withTitle > 0 && 10 * members.withTitle >= 9 * members.all

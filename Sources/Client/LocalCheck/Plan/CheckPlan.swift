@@ -23,6 +23,8 @@ package struct SourceOptions: Sendable {
     package var limit: Int?
     /// The accounts of these are left out.
     package var exceptions: [RowSource] = []
+    /// Whether the file must have a column of contacts, because `--not-contacted` has nothing else to go by.
+    package var needsContacts: Bool = false
 
     package init(_ origin: RowSource, file: String, choices: ReadingChoices) {
         self.origin = origin

@@ -12,6 +12,8 @@ struct Exclusions: Sendable {
     private var accounts: AccountSet = AccountSet()
     /// The accounts of each file and each typed name, to tell which of them have matched nobody.
     private var given: [(source: String, accounts: [KnownAccount])] = []
+    /// The accounts that the command line names.
+    private(set) var typedNames: [ScreenName] = []
     /// Hashed ids from excluded groups. A member that has opted out is saved only as this hash, so it is matched by it.
     private var hashes: Set<UInt64> = []
     /// What the files and groups have that excludes nobody.
@@ -49,6 +51,12 @@ struct Exclusions: Sendable {
                     guard let name = AccountCell.account(in: text) else {
                         throw CommandFailure("--except \(text) is not an account; write \(ScreenName.writtenFormat)")
                     }
+                    guard platforms.contains(name.platform) else {
+                        throw CommandFailure(
+                            "--except \(text) is an account on \(name.platform.definition.title), and the list has none there; "
+                                + "a handle on Bluesky has a dot, as in @ann.bsky.social")
+                    }
+                    typedNames.append(name)
                     accounts.insert(KnownAccount(name))
                     given.append((text, [KnownAccount(name)]))
                 }
@@ -64,9 +72,11 @@ struct Exclusions: Sendable {
         let copy: ScratchFile = try lists ?? .nameless(in: options.scratchFolder)
         if lists == nil { for try await chunk in try FileChunks(at: path) { try copy.write(chunk) } }
         var listed: [KnownAccount] = []
+        var found: Set<Platform> = []
         let search = try await AccountSearch(in: copy, options) { row in
             guard let account = KnownAccount(row) else { return }
             accounts.insert(account)
+            found.formUnion(account.names.map(\.platform))
             // A number beside a name may be anybody's, such as that of a member.
             if row.hasUnprovenID, let name = row.user?.screenName, name.platform.definition.idsAreNumbers {
                 accounts.insert(KnownAccount(name))
@@ -94,8 +104,13 @@ struct Exclusions: Sendable {
                     + "left out too; the first is \(TableError.quoted(first.name.id?.text ?? first.name.folded)) in \(first.place)"
             )
         }
-        if !search.platforms.isEmpty, search.platforms.isDisjoint(with: platforms) {
-            note("--except \(path) has accounts only on another platform")
+        guard !found.union(search.mentions.map(\.name.platform)).isDisjoint(with: platforms) else {
+            if let stray = search.strays.first(where: { platforms.contains($0.name.platform) }) {
+                throw Self.refusal(of: stray)
+            }
+            let titles: String = platforms.map { $0.definition.title }.sorted().joined(separator: " or ")
+            throw TableError(
+                "it has no account on \(titles), so it would leave nobody out; correct it, or leave it out")
         }
         for cell in search.skipped { note("--except \(path) has no account in some cells; the first is in \(cell)") }
     }

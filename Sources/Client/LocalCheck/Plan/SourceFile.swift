@@ -56,6 +56,7 @@ package struct SourceFile: Sendable {
         }
         let platforms: [Platform] = Platform.allCases.filter(hasAccounts)
         exclusions = try await Exclusions(filesOf: source, on: Set(platforms))
+        try await requireExceptedNames(isQuiet: isQuiet)
         func keep(_ key: String) throws -> KeptWork {
             let terms: [String] =
                 [purpose == .update ? "update" : "rows", "\(purpose != .dataset)", "\(source.details)"]
@@ -90,6 +91,28 @@ package struct SourceFile: Sendable {
         pages = download.paths
         use(in: kept, named: "members", idColumn: AnswerColumn.accountID.rawValue)
         if purpose == .dataset { try await write(download.roster) }
+    }
+
+    /// A misspelt name would leave nobody out. On X a look-up costs money, so a name that a row has is not looked up.
+    private mutating func requireExceptedNames(isQuiet: Bool) async throws {
+        var onX: [ScreenName] = exclusions.typedNames.filter { $0.platform == .x && !$0.isID }
+        if case .names(let typed) = source.origin { onX.removeAll(where: typed.map(AccountCell.account).contains) }
+        for input in inputs where !onX.isEmpty {
+            try await input.forEachBatch { rows in
+                onX.removeAll(where: Set(rows.flatMap { KnownAccount($0.table)?.names ?? [] }).contains)
+            }
+        }
+        if let limit = source.limit, source.checkerTokenFile != nil {
+            onX = Array(onX.prefix(limit))
+            source.limit = limit - onX.count
+        }
+        for names in [exclusions.typedNames.filter { $0.platform == .bluesky }, onX] where !names.isEmpty {
+            let existing: [ScreenName] = try await CheckSenders(of: source, isQuiet: isQuiet).existing(names)
+            guard let missing = names.first(where: { !existing.contains($0) }) else { continue }
+            throw CommandFailure(
+                "--except @\(missing.folded): \(missing.platform.definition.title) has no such account, so it would leave "
+                    + "nobody out; correct the name, or leave it out")
+        }
     }
 
     private func hasAccounts(on platform: Platform) -> Bool {

@@ -28,7 +28,7 @@ struct CheckFiles: Sendable {
 extension CheckPlan {
     func requireGraphColumns(in layout: TableLayout) throws(WrongUsage) {
         do {
-            _ = try GraphColumns(of: layout.headings, accountColumn: layout.accountColumn, naming: graphColumns)
+            _ = try GraphColumns.named(graphColumns, among: layout.headings, accountColumn: layout.accountColumn)
         } catch {
             throw WrongUsage("\(error).")
         }

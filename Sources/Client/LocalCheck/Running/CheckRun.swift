@@ -277,7 +277,7 @@ struct CheckRun: Sendable {
         return summary
     }
 
-    /// The columns that the graph has whatever is in them: the named ones, and those that the check itself has made.
+    /// The columns that the graph has: the named ones, and those that the check itself has made.
     private func graphColumns(among headings: [String]) -> [String] {
         let input: CheckInput = columns[0].input
         return input.isOfPages ? headings : plan.graphColumns + headings.dropFirst(input.layout.headings.count)

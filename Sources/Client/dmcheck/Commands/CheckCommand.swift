@@ -27,7 +27,8 @@ struct CheckCommand: AsyncParsableCommand {
             canWrite can be yes although the verdict is non_dm. If somebody asks you to stop, type doNotContact into \
             the flags column of their row. Later checks of that table keep the flag, and set canWrite to no. To leave \
             them out of another list, name them with --except. When you write to somebody, type the date into a \
-            column contactedAt. Then --not-contacted leaves those people out too.
+            column contactedAt. Then --not-contacted leaves those people out too. If your file has such records \
+            under its own headings, name them with --refused and --contacted-column.
 
             It needs no node and no set-up. Bluesky accounts need nothing. Accounts on X need a token ("dmcheck login \
             x"), and X charges 0.01 USD for each account that it returns, including each entry of a follow list. The \
@@ -134,6 +135,8 @@ struct CheckCommand: AsyncParsableCommand {
         plan.maxAgeSeconds = again.maxAge?.seconds
         plan.filter = verdicts.filter
         plan.filter.notContacted = writing.notContacted
+        if plan.filter.leavesRowsOut { plan.source.choices.recordUse = plan.filter.isWorkList ? .workList : .records }
+        plan.source.needsContacts = writing.notContacted && writing.except.isEmpty
         plan.graph = follows.graph
         plan.graphColumns = follows.columns.headings
         plan.within = follows.within
@@ -196,8 +199,8 @@ struct CheckCommand: AsyncParsableCommand {
                 "--force is for -o, --graph and --update."
             ),
             (
-                writing.notContacted && rows.groups != nil && writing.except.isEmpty,
-                "--not-contacted needs the table in which you record your contacts, and a new reading of a group has no "
+                writing.notContacted && !rows.isFile && writing.except.isEmpty,
+                "--not-contacted needs the table in which you record your contacts, and a group or names have no "
                     + "records. Give that table as the input: dmcheck check TABLE --from NAME --not-contacted."
             ),
             (

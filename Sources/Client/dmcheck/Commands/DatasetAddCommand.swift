@@ -38,17 +38,11 @@ extension DatasetCommand {
         @Flag(help: "Check its accounts before others.")
         var urgent: Bool = false
 
-        @Flag(help: "Replace the dataset of this name, if there is one.")
+        @Flag(
+            help:
+                "Replace the dataset of this name, if there is one. It keeps its groups, --refused, --contacted-column and --encoding."
+        )
         var replace: Bool = false
-
-        @Flag(help: "With --replace and a corrected file: keep the dataset's groups, and the flags new and left.")
-        var keepSource: Bool = false
-
-        @Option(
-            help: ArgumentHelp(
-                "Another column than contactedAt or contacted that says who was contacted. An empty cell, no, false, 0 or - means not contacted.",
-                valueName: "heading|none"))
-        var contactedColumn: String?
 
         @OptionGroup var terms: TermOptions
         @OptionGroup var cluster: ClusterOptions
@@ -65,15 +59,11 @@ extension DatasetCommand {
         func validate() throws {
             try source.requireFileForChoices()
             try DatasetSource.requireSenders(in: source.from, isForDataset: true)
-            guard try source.rows.isFile || contactedColumn == nil && !keepSource else {
-                throw ValidationError("--contacted-column and --keep-source are for files.")
-            }
             guard source.columns.count < 2 else {
                 throw ValidationError(
                     "--column is given twice, but a dataset has one column of accounts. Add the file once for each, with --name."
                 )
             }
-            guard replace || !keepSource else { throw ValidationError("--keep-source needs --replace.") }
             if source.limit != nil || source.checkerTokenFile != nil {
                 guard try source.rows.groups != nil else {
                     throw ValidationError(
@@ -109,8 +99,11 @@ extension DatasetCommand {
             (upload.maxConnections, upload.maxAgeSeconds) = (terms.maxConnections, terms.maxAge?.seconds)
             upload.everySeconds = terms.every?.seconds
             upload.from = source.from
-            upload.keepSource = keepSource
-            upload.contactedColumn = contactedColumn
+            // Groups and names have none of the places that the dataset may remember.
+            let (places, isFile): (RecordPlaces, Bool) = (source.choices.records, try source.rows.isFile)
+            upload.refused = isFile || old?.refused == nil ? Self.lines(places.refused) : RecordPlaces.nowhere
+            upload.contactedColumn =
+                isFile || old?.contactedColumn == nil ? Self.lines(places.contacted) : RecordPlaces.nowhere
             if let group = file.group { describe(group, in: &upload) }
             let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
                 try await $0.addDataset(upload, file: file.source.file)
@@ -119,15 +112,15 @@ extension DatasetCommand {
             var dataset: Dataset = answer.value
             if file.group != nil { dataset.reading = nil }
             if let group = file.group { Terminal.printError(TextTable.facts(group.facts)) }
-            Terminal.output(cluster.json ? try answer.json.line : dataset.text(for: cluster))
-            if let link = (old?.sources ?? old?.source.map { [$0] })?.joined(separator: " "), dataset.source == nil {
-                Terminal.printError(
-                    "dmcheck: --replace has removed the dataset's group, so rechecks no longer read it (--keep-source keeps "
-                        + "it); to name it again: \(cluster.advice("dataset set \(name) --source \(link.shellWord)"))")
-            }
+            Terminal.output(cluster.json ? try answer.json.line : await dataset.text(for: cluster))
             if let fault = file.group?.fault {
                 throw CommandFailure("the dataset is added, but \(fault); add --replace when you repeat it")
             }
+        }
+
+        /// One place on each line. Spaces do not count in a place, so one stands for a line break within it.
+        private static func lines(_ places: [String]) -> String? {
+            places.isEmpty ? nil : places.map { String($0.map { $0.isNewline ? " " : $0 }) }.joined(separator: "\n")
         }
 
         /// Makes the groups the dataset's sources.

@@ -83,13 +83,13 @@ struct DatasetCommand: AsyncParsableCommand {
             change.source = source
             let answer: Verbatim<Dataset> = try await cluster.answer(
                 to: .changeDataset(name, change), while: "changing")
-            Terminal.output(cluster.json ? try answer.json.line : answer.value.text(for: cluster))
+            Terminal.output(cluster.json ? try answer.json.line : await answer.value.text(for: cluster))
             guard source != nil, answer.value.sources?.count ?? 0 > 1, answer.value.columns.contains("groups") else {
                 return
             }
             Terminal.printError(
                 "dmcheck: the dataset's own column groups stays as it is, and rechecks renew dmcheck_groups. If check has "
-                    + "written that column, add the file again with --replace --keep-source, which makes them one")
+                    + "written that column, add the file again with --replace, which makes them one")
         }
     }
 
@@ -121,7 +121,7 @@ struct DatasetCommand: AsyncParsableCommand {
         func run() async throws {
             let answer: Verbatim<Dataset> = try await cluster.answer(to: .dataset(name))
             guard !cluster.json else { return Terminal.output(try answer.json.line) }
-            Terminal.output(answer.value.text(for: cluster))
+            Terminal.output(await answer.value.text(for: cluster))
             if let notice = await MadeUpRows(cluster: cluster, dataset: answer.value).noticeUnlessAtCapacity() {
                 Terminal.output(notice)
             }
@@ -164,6 +164,11 @@ struct DatasetCommand: AsyncParsableCommand {
             if let counts { await MadeUpRows(cluster: cluster, dataset: dataset).report(counts, as: "exported row") }
             let leftOut: [String] = counts?.leftOut.phrases ?? []
             if !leftOut.isEmpty { Terminal.printError("left out: \(leftOut.joined(separator: ", "))") }
+            guard notContacted || verdicts.filter.isWorkList else { return }
+            let named: [String] = (dataset.refused ?? []).filter { $0 != RecordPlaces.nowhere }.map(TableError.quoted)
+            Terminal.printError(
+                "refusals: those that any dataset has marked doNotContact"
+                    + (named.isEmpty ? "" : ", in this one's file also by \(named.joined(separator: ", "))"))
         }
 
         private func source(of dataset: Dataset, as format: TableFormat, from client: ClusterClient) -> AnswerSource {

@@ -50,18 +50,68 @@ extension UsersCommand {
     struct MayContact: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             commandName: "may-contact",
-            abstract: "Remove \"do not contact\" from an account, even if it is in no dataset.")
+            abstract: "Remove \"do not contact\" from accounts, even if they are in no dataset.")
 
-        @Argument(help: TypedAccount.help)
-        var account: String
+        @Argument(
+            help:
+                "Ids, names or addresses of profiles, or one file of accounts. Put @ before a name that has only digits."
+        )
+        var accounts: [String]
 
         @OptionGroup var cluster: ClusterOptions
 
-        func validate() throws { _ = try TypedAccount(account) }
+        private var file: String? {
+            accounts.count == 1 && (accounts[0] == "-" || FileManager.default.fileExists(atPath: accounts[0]))
+                ? accounts[0] : nil
+        }
+
+        func validate() throws { for text in accounts where file == nil { _ = try TypedAccount(text) } }
 
         func run() async throws {
-            let id: String = try await TypedAccount(account).id(in: cluster)
-            try await cluster.perform(.mayContact(id), "\(account) may be contacted")
+            let labels: [ScreenName] =
+                if let file { try await Self.accounts(in: file) } else {
+                    try accounts.map { try TypedAccount($0).label }
+                }
+            let unknown: [String] = try await cluster.connected { client in
+                var unknown: [String] = []
+                for label in labels {
+                    let id: String? =
+                        if let id = label.id { id.text } else {
+                            try await client.send(.owner(of: label.folded)).accountID
+                        }
+                    guard let id else {
+                        unknown.append(label.folded)
+                        continue
+                    }
+                    _ = try await client.send(.mayContact(id))
+                    if !cluster.json { Terminal.output("\(label.id?.text ?? label.folded) may be contacted") }
+                }
+                return unknown
+            }
+            guard unknown.isEmpty else { throw TypedAccount.failure(withoutID: unknown.joined(separator: ", ")) }
+            if cluster.json { Terminal.output("{}") }
+        }
+
+        private static func accounts(in path: String) async throws -> [ScreenName] {
+            let options = ReadingOptions(purpose: .dataset, scratchFolder: FileManager.default.temporaryDirectory.path)
+            var labels: [ScreenName] = []
+            do {
+                let layout: TableLayout = try await TableReader.read(FileChunks(at: path), options) { _, rows in
+                    for row in rows {
+                        // A number of the owner's beside a name may be anybody's id.
+                        guard let user = row.user else { continue }
+                        let isSure: Bool = !row.hasUnprovenID || !user.screenName.platform.definition.idsAreNumbers
+                        labels.append(
+                            (isSure ? user.accountID : nil).map { ScreenName(id: $0) } ?? user.screenName.withoutVariant
+                        )
+                    }
+                }
+                guard !labels.isEmpty else { throw TableError.noAccount(in: layout) }
+            } catch let error as TableError {
+                // This command has none of the options that the error advises.
+                throw CommandFailure("\(path): \(error.cause); give a file in UTF-8 with one column of accounts")
+            }
+            return labels
         }
     }
 }
@@ -71,7 +121,7 @@ private struct TypedAccount {
     static let help: ArgumentHelp =
         "The account's id, its name, or the address of its profile. Put @ before a name that has only digits."
 
-    private let label: ScreenName
+    let label: ScreenName
 
     init(_ text: String) throws {
         guard let label = AccountID(text).map({ ScreenName(id: $0) }) ?? AccountCell.account(in: text) else {
@@ -84,11 +134,15 @@ private struct TypedAccount {
         if let id = label.id { return id.text }
         let name: String = label.folded
         guard let id = try await cluster.connected({ try await $0.send(.owner(of: name)).accountID }) else {
-            throw CommandFailure(
-                "the cluster knows no id for \(name), and notes and contacts are stored by id; check the name, or wait until "
-                    + "the account is checked")
+            throw Self.failure(withoutID: name)
         }
         return id
+    }
+
+    static func failure(withoutID name: String) -> CommandFailure {
+        CommandFailure(
+            "the cluster knows no id for \(name), and notes and contacts are stored by id; check the name, or wait until "
+                + "the account is checked")
     }
 }
 

@@ -62,6 +62,18 @@ struct DatasetSource: ParsableArguments {
 
         @Option(help: ArgumentHelp("The row that has the headings (default: detected).", valueName: "number|none"))
         var headerRow: String?
+
+        @Option(
+            help: ArgumentHelp(
+                "Who has refused, besides those marked doNotContact: HEADING for a tick in that column, HEADING=VALUE, "
+                    + "HEADING=* for any text, sheet:NAME, all or none. It may be repeated.", valueName: "where"))
+        var refused: [String] = []
+
+        @Option(
+            help: ArgumentHelp(
+                "Who was contacted, besides contactedAt and contacted: HEADING, HEADING=VALUE, HEADING=* or none. It may be "
+                    + "repeated.", valueName: "where"))
+        var contactedColumn: [String] = []
     }
 
     struct Paying: ParsableArguments {
@@ -86,8 +98,10 @@ struct DatasetSource: ParsableArguments {
         get throws { do { return try RowSource(file, others) } catch { throw ValidationError(error.message) } }
     }
     var choices: ReadingChoices {
-        ReadingChoices(
+        var choices = ReadingChoices(
             column: columns.last, idColumn: idColumn, sheet: sheet, encoding: encoding, headerRow: reading.headerRow)
+        choices.records = RecordPlaces(refused: reading.refused, contacted: reading.contactedColumn)
+        return choices
     }
     var questions: [Question] { Question.list(hasSenders ? "dm,\(ask)" : ask) ?? [] }
     var senders: Senders? { from.flatMap { try? Senders(list: $0, isForDataset: false) } }
@@ -114,6 +128,9 @@ struct DatasetSource: ParsableArguments {
     }
 
     func requireFileForChoices() throws {
+        guard try rows.isFile || choices.records.isEmpty else {
+            throw ValidationError("--refused and --contacted-column are for files.")
+        }
         guard try rows.isFile || [columns.last, idColumn, encoding, sheet, reading.headerRow].allSatisfy({ $0 == nil })
         else {
             throw ValidationError("--column, --id-column, --header-row, --encoding and --sheet are for files.")
@@ -147,6 +164,9 @@ struct DatasetSource: ParsableArguments {
 extension ReadingChoices {
     func validate() throws {
         guard isHeaderRowValid else { throw ValidationError("--header-row takes a row's number from 1, or none.") }
+        guard !(records.refused + records.contacted).contains("") else {
+            throw ValidationError("--refused and --contacted-column take a place in the file, or none.")
+        }
     }
 }
 
@@ -174,7 +194,7 @@ struct GraphColumnChoice: ParsableArguments {
     @Option(
         name: .customLong("columns"),
         help: ArgumentHelp(
-            "Your columns that the graph has besides numbers and repeated values, with commas. It never has contactedAt or note.",
+            "Your columns that the graph has, with commas (default: none). It never has contactedAt or note.",
             valueName: "headings"))
     private var lists: [String] = []
 

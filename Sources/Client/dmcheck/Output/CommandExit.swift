@@ -13,9 +13,15 @@ package struct CommandExit: Hashable, Sendable {
     /// Maps an error to an exit code: `0` for help, `2` for wrong usage, `1` for everything else.
     package init(of error: any Error) {
         switch error {
-        case ClientError.refused(let problem): self.init(failure: "\(error)", advising: problem.readingOptions)
+        case ClientError.refused(let problem):
+            let question = RecordPlaces(
+                refused: problem.possibleRefusals ?? [], contacted: problem.possibleContacts ?? [])
+            self.init(failure: "\(error)", advising: problem.readingOptions, asking: question)
         case let error as ClientError: self.init(failure: "\(error)")
-        case let error as CommandFailure: self.init(failure: error.description, advising: error.advisedOptions)
+        case let error as CommandFailure:
+            self.init(
+                failure: error.description, advising: error.advisedOptions, asking: error.question,
+                needsContacts: error.needsContacts)
         case let error as TableError: self.init(failure: error.description, advising: error.advisedOptions)
         // Thrown by a running command. Parser errors are handled below and include the usage text.
         case let error as ValidationError:
@@ -33,10 +39,38 @@ package struct CommandExit: Hashable, Sendable {
         }
     }
 
-    private init(failure: String, advising options: String? = nil) {
-        let message: String = Self.completingRemedy(
-            in: failure.oneLine, options: options, arguments: CommandLine.arguments.dropFirst())
+    private init(
+        failure: String, advising options: String? = nil, asking question: RecordPlaces = RecordPlaces(),
+        needsContacts: Bool = false
+    ) {
+        let arguments: ArraySlice<String> = CommandLine.arguments.dropFirst()
+        var message: String = Self.completingRemedy(in: failure.oneLine, options: options, arguments: arguments)
+        if !question.isEmpty {
+            let none = RecordPlaces(
+                refused: question.refused.isEmpty ? [] : [RecordPlaces.nowhere],
+                contacted: question.contacted.isEmpty ? [] : [RecordPlaces.nowhere])
+            let others: [String] = arguments.filter { !needsContacts || $0 != "--not-contacted" }
+            message += """
+                .
+                If all these places are such records, run:
+                  \(Self.command(Array(arguments), naming: question))
+                If none is, run:
+                  \(Self.command(others, naming: none))
+                """
+        }
         self.init(standardOutput: "", standardError: "dmcheck: " + message, code: 1)
+    }
+
+    /// The user's command with the options that name these places, as a shell takes it.
+    package static func command(_ arguments: [String], naming places: RecordPlaces) -> String {
+        let named: [(String, String)] =
+            places.refused.map { ("--refused", $0) } + places.contacted.map { ("--contacted-column", $0) }
+        // The parser takes a word that begins with a dash for an option, and zsh expands one with an equals sign.
+        let options: [String] = named.flatMap { $1.hasPrefix("-") || $1.hasPrefix("=") ? ["\($0)=\($1)"] : [$0, $1] }
+        let end: Int = arguments.firstIndex(of: "--") ?? arguments.endIndex
+        var words: [String] = arguments
+        words.insert(contentsOf: options, at: end)
+        return (["dmcheck"] + words).map(\.shellWord).joined(separator: " ")
     }
 
     /// Replaces the options that the refusal of a file advises with the user's command plus those options.

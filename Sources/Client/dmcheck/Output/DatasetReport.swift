@@ -6,13 +6,14 @@ import Values
 
 extension Dataset {
     /// The text of `dataset show`, which ends with what to do next.
-    func text(for cluster: ClusterOptions) -> String {
+    func text(for cluster: ClusterOptions) async -> String {
         var facts: [(name: String, value: String)] = [("dataset", name)]
         if title != name { facts.append(("title", title)) }
         if !about.isEmpty { facts.append(("about", about)) }
         facts += [
             ("questions", questions.joined(separator: ", ")), ("column of accounts", "\"\(accountColumn)\""),
         ]
+        if let refused { facts.append(("refused", refused.map(TableError.quoted).joined(separator: ", "))) }
         if let from { facts.append(("senders", from.joined(separator: ", "))) }
         let read: String = sourceReadAt.map { ", read \(Wording.time($0))" } ?? ""
         if let groups, groups.count > 1 {
@@ -61,8 +62,13 @@ extension Dataset {
         if waiting == 0 { advice.append("For the answers, run \"dmcheck dataset export \(name) -o answers.csv\".") }
         var lead: [String] = []
         if let counts = byCanWrite, case let known = counts.yes + counts.no, known > 0 || waiting == 0 {
+            let writable: Int? =
+                countsWritable ? try? await cluster.answer(to: .writable(in: name)).value.writable : nil
+            let yes: Int = min(writable ?? counts.yes, counts.yes)
+            let bound: String = writable == nil && yes > 0 ? "at most " : ""
+            let unsure: String = yes < counts.yes ? "; for \(counts.yes - yes) more the answer is not sure enough" : ""
             lead = [
-                "You can write to \(counts.yes) of \(Wording.count(known, "account"))\(waiting > 0 ? " so far" : "")"
+                "You can write to \(bound)\(yes) of \(Wording.count(known, "account"))\(waiting > 0 ? " so far" : "")\(unsure)"
             ]
         }
         return (lead + [TextTable.facts(facts)] + waitingFor.map(cluster.advising) + advice.map { $0.shown() }).joined(

@@ -45,10 +45,18 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
     package var noteEdits: Int = 0
     /// Whether its file had a ``FiledContact``, and whether any of them was a tick or a text.
     package var hasFiledContacts: Bool = false, hasFiledNotes: Bool = false
-    /// The numbers of the first and the last row with an unknown word among its flags, if there is one. From state
-    /// version 16 on.
+    /// The first and the last row that 0.11.0 stored with an unknown word. Nothing reads them, but all replicas must
+    /// store the same bytes.
     package var rowsWithUnknownFlags: [Int] = []
+    /// Where its file has refusals and contacts, as the owner has named them. From state version 17 on.
+    package var refusedPlaces: [String] = [], contactedPlaces: [String] = []
+    /// The encoding that was named for its file; empty if none was. From state version 17 on.
+    package var encoding: String = ""
 
+    package var stateVersion: UInt32 {
+        refusedPlaces.isEmpty && contactedPlaces.isEmpty && encoding.isEmpty
+            ? StateVersion.datasets : StateVersion.namedRecords
+    }
     package var hasDetails: Bool { terms?.hasDetails == true }
     package var hasSenders: Bool { terms?.senders != nil }
     package var hasGroup: Bool { terms?.group != nil }
@@ -75,6 +83,9 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
         record.hasFiledContacts = try coder.field(12, \.hasFiledContacts)
         record.hasFiledNotes = try coder.field(13, \.hasFiledNotes)
         record.rowsWithUnknownFlags = try coder.rows(14, \.rowsWithUnknownFlags)
+        record.refusedPlaces = try coder.rows(15, \.refusedPlaces)
+        record.contactedPlaces = try coder.rows(16, \.contactedPlaces)
+        record.encoding = try coder.field(17, \.encoding)
         return record
     }
 }

@@ -39,7 +39,8 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
 
     package var stateVersion: UInt32 {
         switch self {
-        case .begin, .keep, .publish, .abandon, .remove, .store, .adopt, .recheck, .erase: StateVersion.datasets
+        case .begin, .keep, .abandon, .remove, .store, .adopt, .recheck, .erase: StateVersion.datasets
+        case .publish(let record, _): record.stateVersion
         case .storeKnown: StateVersion.jobs
         case .change(_, let change): change.stateVersion
         case .adoptUnder(let terms, _, _), .pass(_, let terms): terms.stateVersion

@@ -32,6 +32,24 @@ struct FlagCell {
             }
         }
     }
+
+    /// Whether any text has the word `doNotContact`, in any letter case. An address that begins with it has not.
+    static func hasMark(in text: String) -> Bool {
+        let mark: String = AnswerFlag.doNotContact.rawValue
+        guard text.utf8.count >= mark.utf8.count else { return false }
+        // This runs for every cell, so the bytes are looked at first.
+        var bytes: String = text
+        let mayHave: Bool = bytes.withUTF8 { bytes in
+            (0...bytes.count - mark.utf8.count).contains { start in
+                bytes[start] | 0x20 == UInt8(ascii: "d")
+                    && zip(bytes[start...], mark.utf8).allSatisfy { $0 | 0x20 == $1 | 0x20 }
+            }
+        }
+        return mayHave
+            && text.lowercased().split { !$0.isLetter && !"@.".contains($0) }.contains {
+                $0 == mark.lowercased() || $0 == mark.lowercased() + "."
+            }
+    }
 }
 
 /// The cells among a row's answers that no check can find again. They stay, even if the row's account is corrected.
@@ -41,8 +59,8 @@ package struct LastingCells: Hashable, Sendable {
     package var marks: Set<AnswerFlag> = []
     /// The owner's words among the flags.
     package var words: [String] = []
-    /// The first such word in any of the row's columns of flags.
-    var unknownWord: String?
+    /// Those, and such words among the answers for another column of accounts.
+    var typedWords: [String] = []
     /// As they are written.
     package var joinedAt: String = "", leftAt: String = "", groups: String = ""
 }

@@ -18,8 +18,8 @@ struct RowJudge {
     /// The columns of flags and of reasons, also the owner's and those for another column of accounts. A mark counts in
     /// any of them.
     private var markColumns: [Int]
-    /// Those of the owner's in which an unknown word may be a refusal, such as one that is headed just `flags`.
-    private var flagColumns: [Int] = []
+    /// The columns of an answer table that count as the owner's, and whose unknown words may be refusals.
+    private var flagColumns: [(position: Int, column: AnswerColumn)] = []
 
     private static let usualHeadings: [String] = ["screenname", "screen_name", "username", "user_name", "handle"]
 
@@ -48,15 +48,15 @@ struct RowJudge {
         }
         layout.headings.append(text)
         if AnswerColumn.why.isNamed(by: text) || text == AnswerColumn.canWrite.rawValue { markColumns.append(column) }
-        // If many of its reasons are typed over, the column counts as the owner's.
-        if text == AnswerColumn.why.rawValue, let added = plan.added?.positions, added[.why] == nil, added[.via] != nil
+        // If many of its answers are typed over, the column counts as the owner's.
+        if let typedOver = [AnswerColumn.why, .verdict, .canWrite].first(where: { $0.rawValue == text }),
+            let added = plan.added?.positions, added[typedOver] == nil
         {
-            flagColumns.append(column)
+            flagColumns.append((column, typedOver))
         }
         if AnswerColumn.flags.isNamed(by: text) {
             markColumns.append(column)
-            let isPlain: Bool = text.foldedHeading == AnswerColumn.flags.rawValue
-            if isPlain || plan.answerColumns.contains(column) { flagColumns.append(column) }
+            if plan.answerColumns.contains(column) { flagColumns.append((column, .flags)) }
         }
         guard plan.origin == .objects, options.choices.column == nil, column != plan.names, column != plan.ids.index
         else { return }
@@ -89,15 +89,14 @@ struct RowJudge {
             row.look?.places = record.look?.places.enumerated().filter { !added.all.contains($0.0) }.map(\.1) ?? []
             row.wasAnswered = added.isAnswered(record)
             row.lasting = added.lastingCells(in: record)
-            row.lasting.unknownWord = row.lasting.words.first
+            row.lasting.typedWords = row.lasting.words
             takeEarlierAnswer(of: record, added, into: &row)
         }
-        for column in markColumns {
-            let cell = FlagCell(record[column].answerText)
-            if cell.known.contains(.doNotContact) { row.lasting.marks.insert(.doNotContact) }
-            if row.lasting.unknownWord == nil, flagColumns.contains(column), !isReason(in: column, of: record) {
-                row.lasting.unknownWord = cell.otherWords.first
-            }
+        for column in markColumns where FlagCell(record[column].answerText).known.contains(.doNotContact) {
+            row.lasting.marks.insert(.doNotContact)
+        }
+        for (position, column) in flagColumns where column.word(like: record[position].answerText) == nil {
+            row.lasting.typedWords += FlagCell(record[position].answerText).otherWords
         }
         if !hasOwnID || row.user?.accountID == nil { applyForm(to: &row, of: record) }
         if options.choices.idColumn == nil, let user = row.user, user.accountID != nil, !user.screenName.isID {
@@ -114,11 +113,6 @@ struct RowJudge {
         case .dataset: try keep(&row)
         }
         return row
-    }
-
-    private func isReason(in column: Int, of record: Record) -> Bool {
-        AnswerColumn.reasons.contains(record[column])
-            && plan.header?.dropFirst(column).first == AnswerColumn.why.rawValue
     }
 
     /// Whether a row looks like a totals row. The caller treats it as one only if no account follows it.

@@ -58,12 +58,7 @@ extension TableRow {
 }
 
 extension Cell {
-    /// An empty tick box, as spreadsheets save it in the most common languages.
-    private static let emptyTicks: Set<String> = ["false", "falsch", "faux", "falso", "onwaar", "☐"]
-
-    var isEmptyTick: Bool {
-        text.utf8.count <= TableLimits.shownCharacters && Self.emptyTicks.contains(text.lowercased())
-    }
+    var isEmptyTick: Bool { !isBlank && Tick.answer(in: text) == false }
 }
 
 extension String {

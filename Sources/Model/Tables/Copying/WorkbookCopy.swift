@@ -56,7 +56,9 @@ final class WorkbookCopy {
     private static func readColumns(of layout: TableLayout) -> [Int] {
         let keys: [String] = layout.shape.keys
         let records = RecordColumns(of: layout)
-        return ([layout.accountColumn] + records.marks + records.contacts).map { layout.filePositions[$0] }
+        return ([layout.accountColumn] + (records.ofRefusals + records.ofContacts).flatMap(\.columns)).map {
+            layout.filePositions[$0]
+        }
             + keys.indices.filter { keys[$0] == layout.notes.idColumn || AnswerColumn.flags.isNamed(by: keys[$0]) }
     }
 

@@ -63,12 +63,14 @@ package struct AccountSearch {
 
     /// - Parameter take: gets each row with an account. A word that may be an account counts as one.
     /// - Throws: if a cell in a column of accounts may hide one.
-    package init(in file: ScratchFile, _ options: ReadingOptions, take: (TableRow) -> Void) async throws {
+    package init(in file: ScratchFile, onlySheet: String? = nil, _ options: ReadingOptions, take: (TableRow) -> Void)
+        async throws
+    {
         self.file = file
         self.options = options
-        let sheets: [String] = (try? await Workbook(Archive(file)).visibleSheets()) ?? []
+        let sheets: [String] = (try? await Workbook(Archive(file)).sheetNames(withHidden: onlySheet != nil)) ?? []
         var failure: TableError?
-        for sheet in sheets.isEmpty ? [nil] : sheets.map(Optional.some) {
+        for sheet in sheets.isEmpty || onlySheet != nil ? [onlySheet] : sheets.map(Optional.some) {
             let place: String = sheets.count > 1 ? " of the sheet \(TableError.quoted(sheet ?? ""))" : ""
             if try await readAnswersWithoutHeadings(in: sheet, place: place, take) { continue }
             var columns: [Column] = []
@@ -358,7 +360,7 @@ extension Heading {
 }
 
 /// The bytes of a file, piece by piece.
-private struct Pieces: AsyncSequence, AsyncIteratorProtocol {
+struct Pieces: AsyncSequence, AsyncIteratorProtocol {
     let file: ScratchFile
     var offset: Int = 0
 

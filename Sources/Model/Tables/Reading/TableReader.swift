@@ -23,8 +23,9 @@ package enum TableReader {
             fileBytes += chunk?.count ?? 0
             return chunk
         }
-        return try await read(options, mayBePacked: true, from: next) { layout, rows in
-            var rows: [TableRow] = rows
+        var layout: TableLayout = try await read(options, mayBePacked: true, from: next) { layout, rows in
+            var (layout, rows): (TableLayout, [TableRow]) = (layout, rows)
+            layout.records = options.choices.records
             if options.purpose == .dataset {
                 RecordColumns(of: layout).addMarks(to: &rows)
                 for row in rows { rowBytes += row.size }
@@ -32,6 +33,8 @@ package enum TableReader {
             }
             try await each(layout, rows)
         }
+        layout.records = options.choices.records
+        return layout
     }
 
     private static let gzipSignature: [UInt8] = [0x1F, 0x8B]
@@ -61,7 +64,22 @@ package enum TableReader {
             let file: ScratchFile = try await spool(beginning, hasEnded: hasEnded, next, options)
             let archive = try Archive(file)
             if let lists = XArchive(archive) { return try await lists.read(options, each: each) }
-            return try await Workbook(archive).read(options, each: each)
+            let lists: [SheetList] =
+                if let known = options.sheetLists { known } else { try await SheetList.all(in: file, options) }
+            func withLists(_ layout: TableLayout) -> TableLayout {
+                var layout: TableLayout = layout
+                layout.sheetLists = lists
+                return layout
+            }
+            return withLists(try await Workbook(archive).read(options) { try await each(withLists($0), $1) })
+        }
+        if options.choices.encoding == nil, let earlier = options.choices.earlierEncoding {
+            // A code page takes any bytes, so it would spoil an export that comes back as the corrected file.
+            let file: ScratchFile = try await spool(beginning, hasEnded: hasEnded, next, options)
+            var decided: ReadingOptions = options
+            decided.choices.encoding = try TextEncoding.isUTF8(file) ? Converter.utf8 : earlier
+            var pieces = Pieces(file: file)
+            return try await read(decided, mayBePacked: false, from: { try pieces.next() }, each: each)
         }
         var table = try TextTable(options)
         var waiting: [UInt8]? = beginning

@@ -1,3 +1,5 @@
+import Files
+
 /// Converts the bytes of a text to UTF-8.
 ///
 /// A byte-order mark decides the encoding. Without one, the user's choice does, and without that the text is UTF-8.
@@ -26,6 +28,16 @@ struct TextEncoding {
 
     /// Whether decoding gives the file's own bytes.
     var isUnchanged: Bool { name == Converter.utf8 }
+
+    /// Zero bytes are valid UTF-8, but come from UTF-16.
+    static func isUTF8(_ file: ScratchFile) throws -> Bool {
+        let converter = try Converter(from: Converter.utf8, replacingUnitsOf: nil)
+        var pieces = Pieces(file: file)
+        while let piece = try pieces.next() {
+            guard !piece.contains(0), converter.convertWhileValid(piece[...]).isValid else { return false }
+        }
+        return (try? converter.finish()) != nil
+    }
 
     /// Converts the next chunk. A character split between chunks is completed by the next call.
     mutating func decode(_ bytes: ArraySlice<UInt8>) throws(TableError) -> ArraySlice<UInt8> {

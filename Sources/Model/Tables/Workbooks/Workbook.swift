@@ -142,12 +142,13 @@ struct Workbook {
 
     // MARK: Sheets
 
-    /// The names of the worksheets that are not hidden.
-    func visibleSheets() async throws -> [String] {
+    func sheetNames(withHidden: Bool) async throws -> [String] {
         let main: String = try await mainPart()
         let relations: [String: Relation] = try await relations(of: main)
-        return try await sheets(in: main).sheets.filter { !$0.isHidden && relations[$0.relation]?.kind == "worksheet" }
-            .map(\.name)
+        return try await sheets(in: main).sheets.filter {
+            (withHidden || !$0.isHidden) && relations[$0.relation]?.kind == "worksheet"
+        }
+        .map(\.name)
     }
 
     private func mainPart() async throws -> String {

@@ -29,10 +29,6 @@ package struct DatasetUpload: Sendable {
     package var choices = ReadingChoices()
     package var lane: Lane = .normal
     package var replaces: Bool = false
-    /// Whether the file corrects the replaced one, so that the dataset keeps its group.
-    package var keepsGroup: Bool = false
-    /// The heading of a column of the file that says who was contacted.
-    package var contactedColumn: String?
 
     package init(name: DatasetName, questions: [Question]) {
         self.name = name
@@ -49,25 +45,28 @@ package struct DatasetUpload: Sendable {
         try await store(
             with: access, paidMaxAge: Self.paidMaxAgeSeconds,
             from: { replaced, take in
-                var choices: ReadingChoices = self.choices
-                choices.renewsGroups = (keepsGroup ? replaced?.terms?.group : settings.group)?.areSeveral == true
+                let choices: ReadingChoices = choices(replacing: replaced)
                 let options = ReadingOptions(
                     purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
                 var hasAccount: Bool = false
                 var contacts: ContactImport?
                 let inherited: WaitingContacts? = try await WaitingContacts(of: replaced, with: access)
                 var campaign = EarlierCampaign()
+                var survey = RecordSurvey(for: choices.recordUse)
                 var layout: TableLayout = try await TableReader.read(file, options) { layout, rows in
                     hasAccount = hasAccount || rows.contains { $0.user != nil }
                     campaign.add(rows)
+                    survey.add(rows, of: layout)
                     contacts =
                         try contacts
                         ?? ContactImport(
-                            of: layout, contactedColumn: contactedColumn, replacing: replaced, inheriting: inherited,
+                            of: layout, replacing: replaced, inheriting: inherited,
                             with: access)
                     try await take(contacts?.add(rows, of: layout) ?? [])
                 }
                 guard hasAccount else { throw TableError.noAccount(in: layout) }
+                if let refusal = survey.refusal() { throw refusal }
+                if choices.recordUse == .workList { layout.notes.hints.append("refusals: \(survey.sourcesOfRefusals)") }
                 try inherited?.requireAllPassedOn()
                 while let rows = try contacts?.release() { try await take(rows) }
                 contacts?.finish(&layout)
@@ -75,6 +74,19 @@ package struct DatasetUpload: Sendable {
                 if !hasChosenSenders, let hint = campaign.hintAboutSenders { layout.notes.hints.append(hint) }
                 return layout
             })
+    }
+
+    /// What is not named is as it was for the replaced dataset.
+    private func choices(replacing old: DatasetRecord?) -> ReadingChoices {
+        var all: ReadingChoices = choices
+        all.renewsGroups = (settings.group ?? old?.terms?.group)?.areSeveral == true
+        let keepsSenders: Bool = settings.senders == nil && old?.hasSenders == true
+        all.recordUse = settings.questions.contains(.dm) || keepsSenders ? .workList : .records
+        guard let old else { return all }
+        if all.records.refused.isEmpty { (all.records.refused, all.records.isRemembered) = (old.refusedPlaces, true) }
+        if all.records.contacted.isEmpty { all.records.contacted = old.contactedPlaces }
+        all.earlierEncoding = old.encoding.isEmpty ? nil : old.encoding
+        return all
     }
 
     /// The same for rows that are read already. All their cells stay the owner's.
@@ -95,9 +107,12 @@ package struct DatasetUpload: Sendable {
         _ = try await access.run(RegistryReadCall(), patiently: false)
         let old: DatasetRecord? = replaces ? try await access.existingRecord(named: name) : nil
         let now: Timestamp = access.environment.now()
+        // Other groups begin with the file's rows as their members.
+        let keepsGroup: Bool = settings.group == nil || settings.group?.kinds == old?.terms?.group?.kinds
         var terms: DatasetTerms =
             old?.terms?.replaced(by: settings, of: old?.id, keepingGroup: keepsGroup, at: now)
             ?? DatasetTerms(settings, at: now)
+        if let optedOut = settings.group?.optedOut { terms.group?.optedOut = optedOut }
         if old == nil { terms.paidMaxAgeSeconds = paidMaxAge }
         let owners: RowOwners = try await RowOwners(under: terms, replacing: old?.id, with: access)
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
@@ -121,9 +136,6 @@ package struct DatasetUpload: Sendable {
                 var numbered: [DatasetRow] = try zip(count..., rows).compactMap { number, row in
                     guard var row else { return nil }
                     try row.cells.keep(groups: row.groups, in: &titles)
-                    if row.cells.remarks?.unknownFlag != nil {
-                        record.rowsWithUnknownFlags = [record.rowsWithUnknownFlags.first ?? number, number]
-                    }
                     return row.stored(as: number)
                 }
                 count += rows.count
@@ -140,6 +152,11 @@ package struct DatasetUpload: Sendable {
             record.questions = terms.questions
             record.headings = layout.headings
             record.accountColumn = layout.accountColumn
+            if access.environment.registry()?.stateVersion ?? 0 >= StateVersion.namedRecords {
+                let named: ReadingChoices = choices(replacing: old)
+                (record.refusedPlaces, record.contactedPlaces) = (named.records.refused, named.records.contacted)
+                record.encoding = named.encoding ?? named.earlierEncoding ?? ""
+            }
             terms.group?.filedTitles = titles
             record.terms = terms
             try await access.adopt(by: .adoptUnder(terms, id, lane), rows: count, upTo: old == nil ? 1 : 0.8)
@@ -155,6 +172,7 @@ package struct DatasetUpload: Sendable {
         // The dataset is there now. If this fails, a job of each shard erases the old rows.
         try? await access.erase(replaced)
         var notes: ReadingNotes = layout.notes
+        notes.otherSheets = layout.unreadSheets
         if let group = terms.group,
             let other = group.filedTitles.first(where: { group.titles.position(of: $0) == nil })
         {

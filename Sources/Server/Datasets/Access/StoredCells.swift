@@ -15,10 +15,8 @@ struct StoredCells: Hashable, PackedRecord {
         var isContactedElsewhere: Bool = false
         /// The owner's words among the flags.
         var words: [String] = []
-        /// See ``TableRow/unknownFlag``.
-        var unknownFlag: String?
-        /// The row's line in its file, if it has an unknown flag.
-        var line: Int = 0
+        /// A word that may be a refusal, and its line. Only 0.11.0 has stored them.
+        var unknownFlag: String?, line: Int = 0
 
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
             try Self(
@@ -64,7 +62,7 @@ struct StoredCells: Hashable, PackedRecord {
     mutating func keepRemarks(about row: TableRow) {
         let found = Remarks(
             hasUnprovenID: row.hasUnprovenID, isContactedElsewhere: row.lasting.marks.contains(.contactedElsewhere),
-            words: row.lasting.words, unknownFlag: row.unknownFlag, line: row.unknownFlag == nil ? 0 : row.line)
+            words: row.lasting.words)
         guard found != Remarks() else { return }
         look = look ?? RowLook()
         isDoubtful = isDoubtful ?? false

@@ -62,7 +62,7 @@ package struct AnswerRow: Sendable {
         self.earlier = earlier
     }
 
-    init(_ row: AnsweredRow, of dataset: DatasetRecord, groupColumn: GroupColumn?) throws(CodingError) {
+    package init(_ row: AnsweredRow, of dataset: DatasetRecord, groupColumn: GroupColumn?) throws(CodingError) {
         let columns: Int = dataset.headings.count
         let stored = try StoredCells(encoded: row.cells)
         let missing: Int = columns - stored.cells.count

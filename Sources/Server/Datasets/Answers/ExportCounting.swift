@@ -30,6 +30,7 @@ extension DatasetView.LeftOut {
         case .marked: doNotContact += 1
         case .contacted: contacted += 1
         case .contactedElsewhere: contactedElsewhere += 1
+        case .unknownWord: raise(&unknownWord)
         case .repeated: raise(&repeated)
         case .flagged(.doubtful): raise(&doubtful)
         case .flagged(.demo): raise(&demo)

@@ -47,6 +47,8 @@ package struct RowFilter: Sendable {
     /// Why a row is left out.
     package enum Omission: Hashable, Sendable {
         case otherAnswer, marked, contacted, contactedElsewhere
+        /// See ``RowSummary/hasUnknownWord``.
+        case unknownWord
         /// It has one of ``RowFilter/unsureFlags``.
         case flagged(AnswerFlag)
         /// The list has an earlier row of its account.
@@ -75,6 +77,9 @@ package struct RowFilter: Sendable {
 
     package init(only: Answers? = nil) { self.only = only }
 
+    /// The rows that a headline counts: the work list of the senders, with those who were contacted.
+    package static let writable: RowFilter = RowFilter(only: Answers(AnswerColumn.canWrite.rawValue))
+
     // MARK: The rule
 
     /// Whether the rows are people to write to.
@@ -95,6 +100,7 @@ package struct RowFilter: Sendable {
     func reasonNotToWrite(to row: RowSummary) -> Omission? {
         guard holdsRowsBack else { return nil }
         if row.has(.doNotContact) { return .marked }
+        if isWorkList, row.hasUnknownWord { return .unknownWord }
         for flag in Self.unsureFlags where row.has(flag) && !flags.contains(flag) {
             if flag == .doubtful || isWorkList && !(flag == .conditional && row.isOwnCheck) { return .flagged(flag) }
         }

@@ -23,6 +23,11 @@ struct RowSummary: Sendable {
     private static let bits: [AnswerFlag: Int] = Dictionary(
         uniqueKeysWithValues: AnswerFlag.allCases.enumerated().map { ($1, 1 << $0) })
 
+    private static let unknownWordBit: Int = 1 << AnswerFlag.allCases.count
+
+    /// Whether 0.11.0 stored the row with a word that may be a refusal.
+    var hasUnknownWord: Bool { flagBits & Self.unknownWordBit != 0 }
+
     func has(_ flag: AnswerFlag) -> Bool { flagBits != 0 && flagBits & Self.bits[flag, default: 0] != 0 }
 }
 
@@ -31,7 +36,10 @@ extension RowSummary {
         self.init(
             verdict: row.answer?.verdict, canWrite: row.platformReach.canWrite, isReachable: row.isReachable,
             isContacted: row.contact.note.contactedAt != nil, changedAt: row.lastChange.at?.onCalendar,
-            leftAt: row.leftAt?.time?.onCalendar, flagBits: row.flags.reduce(0) { $0 | Self.bits[$1, default: 0] },
+            leftAt: row.leftAt?.time?.onCalendar,
+            flagBits: row.flags.reduce(row.remarks.unknownFlag == nil ? 0 : Self.unknownWordBit) {
+                $0 | Self.bits[$1, default: 0]
+            },
             accountHash: row.accountHash, isOwnCheck: row.isOwnCheck)
     }
 }

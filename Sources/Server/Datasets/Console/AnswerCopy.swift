@@ -217,6 +217,18 @@ package actor AnswerCopy {
     }
 }
 
+extension AnswerCopy {
+    /// For a listing that begins at row `first`: adds those accounts of these rows that its earlier pages have had.
+    package nonisolated func addOffered(
+        before first: Int, among rows: [DatasetRows.Row], by filter: RowFilter, to offered: inout OfferedAccounts,
+        reading reader: DatasetRows
+    ) async throws {
+        for (_, row) in try await reader.rows(numbered: numbers(before: first, ofAccountsIn: rows)) {
+            _ = filter.omission(of: row.withMergedValues, after: &offered)
+        }
+    }
+}
+
 extension String {
     /// The bytes of `lowercased()`. That method is several times slower, because it looks up ASCII letters too.
     var lowercasedUTF8: [UInt8] {

@@ -69,12 +69,16 @@ package struct AnswerView: Sendable {
         var view = DatasetView(headingsOf: copy.table)
         var groups = Groups()
         var leftOut = DatasetView.LeftOut()
-        var (offered, inWorkList) = (OfferedAccounts(), OfferedAccounts())
+        var (offered, inWorkList, writable) = (OfferedAccounts(), OfferedAccounts(), OfferedAccounts())
+        view.writable = 0
         var byContact = DatasetView.ByContact()
         let (worklist, contacted, all) = (tab(isWorkList: true), tab(contacted: true), tab())
         try await copy.scan(having: texts) { rows in
             for row in rows where matches(row) {
                 if worklist.omission(of: row.summary, after: &inWorkList) == nil { byContact.worklist += 1 }
+                if RowFilter.writable.omission(of: row.summary) == nil, !writable.repeats(row.summary) {
+                    view.writable? += 1
+                }
                 if contacted.omission(of: row.summary) == nil { byContact.contacted += 1 }
                 if all.omission(of: row.summary) == nil { byContact.all += 1 }
                 if let omission = filter.omission(of: row.summary, after: &offered) {
@@ -183,6 +187,7 @@ extension DatasetView {
             shown.number = number
             shown.cells = table.cells(of: row).map(\.text)
             shown.account = row.accountName
+            if row.remarks.unknownFlag != nil { shown.unknownWord = true }
             shown.contact = row.answer?.user.accountID == nil ? nil : DatasetNote(row.contact)
             return shown
         }

@@ -14,7 +14,8 @@ final class ContactImport {
     private static let batch: (rows: Int, bytes: Int) = (2000, 1 << 20)
 
     private let access: DatasetAccess
-    private var columns: ContactColumns
+    /// The columns `contactedAt` and `note` of an answer table, which become the dataset's. All others stay the owner's.
+    private let pair: (time: Int, note: Int?)?
     private var headings: [String]
     /// The dataset that is replaced, to whose notes the file's are added.
     private let replaced: DatasetRecord?
@@ -28,37 +29,39 @@ final class ContactImport {
     private var marks: Int = 0
 
     init(
-        of layout: TableLayout, contactedColumn: String?, replacing replaced: DatasetRecord?,
+        of layout: TableLayout, replacing replaced: DatasetRecord?,
         inheriting inherited: WaitingContacts?, with access: DatasetAccess
     ) throws {
         self.access = access
         self.replaced = replaced
         self.inherited = inherited
-        columns = try ContactColumns(of: layout, contactedColumn: contactedColumn)
+        /// The heading with the most prefixes is dmcheck's, because it has made way for the others. Next comes the one
+        /// that is spelt as dmcheck does.
+        func added(_ name: String) -> Int? {
+            func rank(_ column: Int) -> (Int, Int, Int) {
+                let heading = layout.headings[column]
+                return (heading.foldedHeading.utf8.count, heading.hasSuffix(name) ? 1 : 0, column)
+            }
+            return layout.columns(headed: name).filter { $0 != layout.accountColumn }.max { rank($0) < rank($1) }
+        }
+        let found: [Int?] = AnswerTable.noteColumns.map(added)
+        pair = layout.shape.answerColumns.isEmpty ? nil : found[0].map { (time: $0, note: found[1]) }
         headings = layout.headings
         now = access.environment.now()
         let tables: String = """
             CREATE TABLE rows(number INTEGER PRIMARY KEY, row BLOB);
             CREATE TABLE texts(account TEXT PRIMARY KEY, text TEXT) WITHOUT ROWID;
             """
-        waiting = columns.pair == nil ? nil : try .scratch(in: access.environment.scratchFolder, tables: tables)
+        waiting = pair == nil ? nil : try .scratch(in: access.environment.scratchFolder, tables: tables)
     }
 
     /// Returns the rows that can be stored at once.
     func add(_ rows: [TableRow], of layout: TableLayout) async throws -> [UploadRow] {
         // In JSON, a later row may bring a new key.
-        columns.records = RecordColumns(of: layout)
+        let records = RecordColumns(of: layout)
         headings = layout.headings
-        let records: RecordColumns = columns.records
-        try records.requireValues(
-            in: rows, columns: records.marks + records.contacts + [columns.ticks].compactMap(\.self))
-        try RecordColumns.requireEveryRefusal(in: rows, of: layout)
-        try columns.requireNoUnreadTick(in: rows, of: layout) {
-            "if it records your contacts, give --contacted-column \($0.shellWord), and otherwise --contacted-column "
-                + "none (over HTTP: contactedColumn=)"
-        }
         let read: [UploadRow] = try rows.map { row in
-            var upload = try UploadRow(row, contact: contact(in: row))
+            var upload = try UploadRow(row, contact: contact(in: row, by: records))
             upload.cells.keepRemarks(about: row)
             return upload
         }
@@ -97,18 +100,19 @@ final class ContactImport {
 
     /// The columns that are no longer the owner's, the last one first.
     private var takenColumns: [Int] {
-        guard let pair = columns.pair else { return [] }
+        guard let pair else { return [] }
         let time: Int? = unclearTime == nil ? pair.time : nil
         let note: Int? = longNote == nil ? pair.note : nil
         return [time, note].compactMap(\.self).sorted(by: >)
     }
 
-    private func contact(in row: TableRow) throws -> FiledContact {
-        if let pair = columns.pair, row.tick(in: pair.time) == .unclear { unclearTime = unclearTime ?? row.line }
-        var note = RowNote(contactedAt: columns.contactTime(in: row, now: now))
-        note.merge(text: row.text(in: columns.pair?.note))
-        let own = FiledContact(note: note, isMarked: row.lasting.marks.contains(.doNotContact), author: access.author)
-        return try inherited?.add(to: own, of: row.user) ?? own
+    private func contact(in row: TableRow, by records: RecordColumns) throws -> FiledContact {
+        let own: Tick = pair.map { row.tick(in: $0.time) } ?? .no
+        if own == .someDay || own == .other { unclearTime = unclearTime ?? row.line }
+        var note = RowNote(contactedAt: (own.isYes ? own : records.contact(in: row)).time(now: now))
+        note.merge(text: row.text(in: pair?.note))
+        let filed = FiledContact(note: note, isMarked: row.lasting.marks.contains(.doNotContact), author: access.author)
+        return try inherited?.add(to: filed, of: row.user) ?? filed
     }
 
     /// Works out each account's note as the catalog will, from its stored text and its rows so far.
@@ -144,10 +148,7 @@ final class ContactImport {
         ]
         let taken: [String] = counts.filter { $0.count > 0 }.map { "\($0) \($1)\($0 == 1 ? "" : "s")\($2)" }
         var hints: [String] = taken.isEmpty ? [] : ["taken from the file: \(taken.joined(separator: ", "))"]
-        if let ticks = columns.ticks, tally.ticks == 0 {
-            hints.append("the column \(TableError.quoted(headings[ticks])) says of nobody that they were contacted")
-        }
-        guard let pair = columns.pair else { return hints }
+        guard let pair else { return hints }
         let time: String = TableError.quoted(headings[pair.time])
         let note: String? = pair.note.map { TableError.quoted(headings[$0]) }
         if let longNote, let note {

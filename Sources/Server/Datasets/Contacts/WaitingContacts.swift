@@ -105,15 +105,14 @@ extension DatasetAccess {
 
     /// The records that the deletion of this dataset would take with it, such as "3 contacts".
     package func recordsLost(with record: DatasetRecord) async throws -> [String] {
-        let words: [String] = try await unknownFlag(in: record).map { ["a possible refusal in row \($0.line)"] } ?? []
-        guard record.hasNotes || record.hasFiledContacts else { return words }
+        guard record.hasNotes || record.hasFiledContacts else { return [] }
         func losses() async throws -> [String] {
             let tally: DatasetTally =
                 try await run(QueryCall.tallies(of: [record.id]), patiently: false).first ?? DatasetTally()
             let counts: [(Int, String)] = [
                 (tally.ticks, "contact"), (tally.texts, "note"), (tally.waitingMarks, "refusal"),
             ]
-            return counts.filter { $0.0 > 0 }.map { Wording.count($0, $1) } + words
+            return counts.filter { $0.0 > 0 }.map { Wording.count($0, $1) }
         }
         let lost: [String] = try await losses()
         guard lost.isEmpty else { return lost }

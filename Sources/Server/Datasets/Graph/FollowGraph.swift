@@ -25,7 +25,7 @@ package struct FollowGraph: Sendable {
     private let dataset: DatasetRecord?
     /// Whether the graph keeps only the dataset's own accounts.
     package var isWithin: Bool = false
-    /// The headings of own columns that the nodes have besides those that ``GraphColumns`` chooses.
+    /// The headings of own columns that the nodes have.
     package var columns: [String] = []
     /// Which rows count as if the dataset did not have them.
     package var omits: @Sendable (AccountAnswer) -> Bool = { _ in false }
@@ -46,13 +46,14 @@ package struct FollowGraph: Sendable {
         lists = FollowFilter(dataset: withAllLists ? nil : dataset.id, asOf: asOf)
     }
 
-    /// Refuses ``columns`` that the graph cannot have, so that no download begins.
-    package func requireColumns() throws(Refusal) {
+    /// Sets ``columns`` from a list with commas. It refuses one that the graph cannot have, so that no download begins.
+    package mutating func take(columns list: String?) throws(Refusal) {
+        columns = list?.split(separator: ",").map(String.init) ?? []
         do { _ = try ownColumns() } catch { throw .conflict(error.description) }
     }
 
-    private func ownColumns() throws(TableError) -> GraphColumns {
-        try GraphColumns(of: dataset?.headings ?? [], accountColumn: dataset?.accountColumn ?? 0, naming: columns)
+    private func ownColumns() throws(TableError) -> [Int] {
+        try GraphColumns.named(columns, among: dataset?.headings ?? [], accountColumn: dataset?.accountColumn ?? 0)
     }
 
     /// The bytes with which every graph in this format begins, and no file of another program.
@@ -228,16 +229,16 @@ package struct FollowGraph: Sendable {
     /// The own columns that the nodes have. Call it when only the dataset's rows are declared.
     private func chooseColumns(in collection: FollowCollection) throws -> [OwnColumn] {
         guard let dataset else { return [] }
-        let (rule, first): (GraphColumns, Int) = (try ownColumns(), firstOwnValue)
-        var tallies: [GraphColumns.Tally] = dataset.headings.map { _ in GraphColumns.Tally() }
-        try collection.forEachDeclared { values in
-            for (column, value) in zip(tallies.indices, values.dropFirst(first)) { tallies[column].add(value) }
+        let (named, first): ([Int], Int) = (try ownColumns(), firstOwnValue)
+        var kinds: [Int: GraphWriter.Kind] = [:]
+        if !named.isEmpty {
+            try collection.forEachDeclared { values in
+                for column in named where !values[first + column].isEmpty {
+                    kinds[column] = max(kinds[column] ?? .integer, GraphWriter.Kind(of: values[first + column]))
+                }
+            }
         }
-        return tallies.indices.compactMap { column -> OwnColumn? in
-            guard column != dataset.accountColumn else { return (column, .text) }
-            let tally: GraphColumns.Tally = tallies[column]
-            return rule.shows(column, with: tally, takingNumbers: true) ? (column, tally.kind ?? .text) : nil
-        }
+        return (named + [dataset.accountColumn]).sorted().map { ($0, kinds[$0] ?? .text) }
     }
 
     private func attributes(with chosen: [OwnColumn]) -> [GraphWriter.Attribute] {

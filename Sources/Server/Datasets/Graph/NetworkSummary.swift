@@ -13,11 +13,10 @@ final class NetworkSummary {
     /// With more accounts the picture is unreadable, and with more lines a browser is slow.
     private static let (drawnAccounts, drawnFollows): (Int, Int) = (2000, 100_000)
     private static let ranked: Int = 15
-    /// How many own columns are examined, besides those that are named.
-    private static let mostColumns: Int = 40
+    /// A cell is cut short after so many characters, because the picture only colours by it.
+    private static let longestValue: Int = 200
 
     private let record: DatasetRecord
-    private let rule: GraphColumns
     /// The own columns whose cells are collected.
     private let columns: [Int]
     private let sql: StatementCache
@@ -25,10 +24,9 @@ final class NetworkSummary {
     /// The followers that are counted and not yet written, by the label of the account that they follow.
     private var followers: [String: (number: Int?, count: Int)] = [:]
 
-    init(of record: DatasetRecord, with rule: GraphColumns, in folder: String) throws {
+    init(of record: DatasetRecord, with columns: [Int], in folder: String) throws {
         self.record = record
-        self.rule = rule
-        columns = (rule.named + rule.candidates.prefix(Self.mostColumns)).sorted()
+        self.columns = columns
         sql = try .scratch(
             in: folder,
             tables: """
@@ -45,7 +43,7 @@ final class NetworkSummary {
             answer.verdict?.name ?? "", followers.map(String.init) ?? "", answer.flags.text,
             Reach.word(for: row.reach.canWrite),
         ]
-            + columns.map { String(row.ownCells[$0].text.prefix(GraphColumns.Tally.longestValue + 1)) }
+            + columns.map { String(row.ownCells[$0].text.prefix(Self.longestValue)) }
     }
 
     /// - Parameter collection: resolved, with the ``values(of:_:)`` of the dataset's rows.
@@ -103,19 +101,9 @@ final class NetworkSummary {
             "SELECT name, account, followedBy, cells, id FROM inside ORDER BY followedBy + follows DESC, id LIMIT ?",
             Self.drawnAccounts
         ) { try ($0[4], Self.account(in: $0)) }
-        let useful: [Int] = columns.indices.filter { place in
-            var tally = GraphColumns.Tally()
-            for (_, account) in chosen { tally.add(account.cells?[place] ?? "") }
-            return rule.shows(columns[place], with: tally, takingNumbers: false)
-                && (tally.varies || rule.named.contains(columns[place]))
-        }
         let keys: [String] = TableWriter.keys(for: record.headings)
-        network.columns = useful.map { keys[columns[$0]] }
-        network.nodes = chosen.map { _, account in
-            var node: DatasetNetwork.Account = account
-            node.cells = useful.compactMap { account.cells?[$0] }
-            return node
-        }
+        network.columns = columns.map { keys[$0] }
+        network.nodes = chosen.map(\.account)
         try chooseFollows(among: Dictionary(uniqueKeysWithValues: zip(chosen.map(\.id), 0...)), from: &edges)
     }
 

@@ -207,6 +207,11 @@ extension Dataset {
         questions = record.questions.map(\.rawValue)
         columns = record.headings
         accountColumn = record.headings.dropFirst(record.accountColumn).first ?? ""
+        let offered: [Int] = GraphColumns.offered(among: record.headings, accountColumn: record.accountColumn)
+        graphColumns = offered.isEmpty ? nil : offered.map { record.headings[$0] }
+        refused = record.refusedPlaces.isEmpty ? nil : record.refusedPlaces
+        contactedColumn = record.contactedPlaces.isEmpty ? nil : record.contactedPlaces
+        encoding = record.encoding.isEmpty ? nil : record.encoding
         createdAt = record.createdAt.date
         rows = progress.rows
         invalid = progress.invalid

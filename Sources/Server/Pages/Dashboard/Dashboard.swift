@@ -92,7 +92,7 @@ package enum Dashboard {
                 try await DatasetPages(visit: $0, setup: setup).dataset($0.path())
             },
             page("/dashboard/do-not-contact", "The people who must never be written to", cursors: ["people"]) {
-                try await DutyPages(visit: $0).doNotContact()
+                try await DutyPages(visit: $0).doNotContact(setup)
             },
             page("/dashboard/duties", "Removing a person, backups and organisers") {
                 try await DutyPages(visit: $0).all()

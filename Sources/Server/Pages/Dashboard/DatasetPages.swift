@@ -43,7 +43,8 @@ struct DatasetPages {
             dataset.waiting > 0
             ? try? await visit.ask(Call<Page<Client>>.clients.asking("limit", CommonLimits.pageItems)) : nil
         let progress = ProgressSections(
-            dataset: dataset, waits: try await waits, setup: setup, volunteers: volunteers, now: visit.now)
+            dataset: dataset, waits: try await waits, setup: setup, volunteers: volunteers, now: visit.now,
+            writable: dataset.countsWritable ? try? await visit.ask(.writable(in: name.text)).writable : nil)
         let invitations: HTML = try await InviteSections(visit: visit).form()
         let tabs: [Tab] = [
             Tab(name: "people", label: "People", content: "\(Self.answers(of: dataset))\(Self.counts)"),
@@ -95,7 +96,7 @@ struct DatasetPages {
     }
 
     private func table(_ datasets: [Dataset]) -> HTML {
-        let heads: [String] = ["dataset", "accounts", "fully answered", "you can write to", "contacted", "last check"]
+        let heads: [String] = ["dataset", "accounts", "fully answered", "accept messages", "contacted", "last check"]
         return .table(heads, datasets, id: { "dataset-\($0.name)" }) { dataset in
             [
                 "<a href=\"/dashboard/datasets/\(dataset.name)\">\(dataset.title.isEmpty ? dataset.name : dataset.title)</a>",
@@ -203,15 +204,22 @@ struct DatasetPages {
             <a href="\(path)/graph?format=csv\(query)" download="\(name)-follows\(suffix).csv">CSV</a>
             """
         }
+        let boxes: [HTML] = (progress.dataset.graphColumns ?? []).filter { !$0.isEmpty }.map {
+            "<label class=\"check\"><input type=\"checkbox\" value=\"\($0)\"><bdi>\($0)</bdi></label>"
+        }
+        let columns: HTML = """
+            <fieldset id="graph-columns" data-own\(boxes.isEmpty ? " hidden" : "")>\
+            <legend>Your columns in the picture and the downloads</legend>\(boxes)</fieldset>
+            """
         let content: HTML =
             progress.dataset.questions == ["dm"]
             ? "<p>This has not been asked yet.</p>"
             : """
-            <div id="picture" data-own data-path="\(path)" data-name="\(name)"></div>
-            <p id="all-follows" class="links">Download all follows: \(downloads(""))</p>
-            <p id="own-follows" class="links">Download only these accounts: \(downloads("&within=true", suffix: "-within"))
+            \(columns)<div id="picture" data-own data-path="\(path)" data-name="\(name)"></div>
+            <p id="all-follows" class="links" data-own>Download all follows: \(downloads(""))</p>
+            <p id="own-follows" class="links" data-own>Download only these accounts: \(downloads("&within=true", suffix: "-within"))
             <a href="\(path)/graph?format=html" download="\(name)-follows.html">This picture as a web page</a></p>
-            <p class="note">Of your own columns, a graph has only those with numbers or with values that repeat.</p>\(progress.coverage)
+            \(progress.coverage)
             """
         let more: HTML =
             progress.dataset.questions.contains("followings")

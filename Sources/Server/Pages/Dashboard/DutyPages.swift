@@ -28,11 +28,11 @@ struct DutyPages {
             ])
     }
 
-    func doNotContact() async throws -> DashboardPage {
+    func doNotContact(_ setup: ConsoleSetup) async throws -> DashboardPage {
         guard visit.source.isSignedIn else { throw HTTPProblem.unauthenticated }
         let about: HTML = """
             <p class="lead">Nobody may write to these people. Every work list leaves them out, in later datasets too. \
-            To add somebody, select “Do not contact” in their row of any dataset.</p>
+            To add somebody, select “Do not contact” in their row of any dataset, or give a file below.</p>
             """
         let list: HTML = try await visit.paged("People", .doNotContact, cursor: "people") { people in
             .table(["account", "since", "by", "actions"], people, id: { "person-\($0.accountID)" }) { person in
@@ -45,7 +45,9 @@ struct DutyPages {
         let download: HTML = """
             <p class="links"><a href="/v1/export?what=do-not-contact&amp;format=csv" download="do-not-contact.csv">Download all (CSV)</a></p>
             """
-        return DashboardPage(title: "Do not contact", sections: [about, list, download])
+        return DashboardPage(
+            title: "Do not contact",
+            sections: [about, list, download, StartForm(setup: setup, isOfRefusals: true).html])
     }
 
     private func table(_ operators: [Operator]) -> HTML {

@@ -10,6 +10,8 @@ struct ProgressSections {
     /// The cluster's first volunteers, if accounts wait.
     let volunteers: Page<Client>?
     let now: Timestamp
+    /// See ``DatasetView/writable``; `nil` if it was not counted.
+    var writable: Int?
 
     /// A volunteer holds no lease for a moment between two, so it counts as working for this long after a call.
     private static let presenceSeconds: Int = 15
@@ -56,7 +58,11 @@ struct ProgressSections {
             : " <span>\(PlainWords.count(accountsOnX, "more is", "more are")) on X, with the answer for a stranger.</span>"
         guard known > 0 else { return "Whom you can write to is not known\(yet).\(onX)" }
         let rest: HTML = unknown > 0 ? " <span>For \(unknown) more it is not known\(yet).</span>" : ""
-        return "You can write to <b>\(counts.yes) of \(known)</b>.\(rest)\(onX)"
+        let bound: String = writable == nil && counts.yes > 0 ? "at most " : ""
+        let yes: Int = min(writable ?? counts.yes, counts.yes)
+        let unsure: HTML =
+            yes < counts.yes ? " <span>For \(counts.yes - yes) more the answer is not sure enough.</span>" : ""
+        return "You can write to <b>\(bound)\(yes) of \(known)</b>.\(unsure)\(rest)\(onX)"
     }
 
     /// One line, while work runs. The page's scripts read its attributes, so it is also there when it is hidden.

@@ -6,6 +6,8 @@ struct StartForm {
     let setup: ConsoleSetup
     /// The dataset whose corrected file is loaded.
     var replaced: Dataset?
+    /// Whether all its accounts have refused.
+    var isOfRefusals: Bool = false
 
     /// What a text without a byte-order mark may be saved in, by iconv's names.
     private static let encodings: [(name: String, use: String)] = [
@@ -33,15 +35,19 @@ struct StartForm {
         let group: String = replaced?.groupsInWords.map { " Each check still reads \($0)." } ?? ""
         let heading: HTML =
             replaced == nil
-            ? "<h2>Which accounts do you want to check?</h2>"
+            ? isOfRefusals ? Self.aboutRefusals : "<h2>Which accounts do you want to check?</h2>"
             : """
             <h2>The corrected file</h2><p>It takes the place of all rows. Accounts that stay keep their answers, their \
             history, their contacts and their notes, and new ones are checked.\(group)</p>
             """
         let followers: HTML = #"<button id="followers" type="button">Check my followers</button>"#
+        let unlessChecking: String = isOfRefusals ? " hidden" : ""
+        let refused: HTML = Self.chooser("refused", "Who has refused?", isOfRefusals ? ["all"] : replaced?.refused)
+        let contacted: HTML = Self.chooser("contacted-column", "Who was contacted?", replaced?.contactedColumn)
         return """
-            <section id="upload" class="card" data-own \(setup.attributes) data-replaces="\(replaced?.name ?? "")">\(heading)
-            <form id="upload-form">\(Self.senders(replaced?.from ?? [], followers))<div class="sources">
+            <section id="upload" class="card" data-own \(setup.attributes) data-replaces="\(replaced?.name ?? "")" \
+            data-encoding="\(replaced?.encoding ?? "")">\(heading)
+            <form id="upload-form"><div id="writers"\(unlessChecking)>\(Self.senders(replaced?.from ?? [], followers))</div><div class="sources">
             <label id="drop" for="file">Or drop a spreadsheet here, or choose one.<input id="file" type="file">
             <small>Excel (.xlsx), CSV, TSV or JSON. Only organisers see its columns.</small></label>
             <div><label for="pasted">Or paste names, or up to 20 links to Bluesky: lists, starter packs, followers, follows, or a post's likes or reposts</label>
@@ -55,14 +61,26 @@ struct StartForm {
             <div id="preview" hidden><div class="fields">
             <div><label for="column">Column of accounts</label><select id="column" required></select></div>
             <div><label for="id-column">Column of their ids</label><select id="id-column"></select></div>
-            <div><label for="contacted-column">Column of contacts, besides “contactedAt” and “contacted”</label><select id="contacted-column"></select></div>
             <div><label for="title">Title</label><input id="title" type="text" maxlength="200" required></div></div>
-            <ul id="findings" class="note"></ul>
+            <div id="records" class="fields">\(refused)\(contacted)</div><ul id="findings" class="note"></ul>
             <div id="first-rows" class="wide" tabindex="0"></div>
-            <fieldset id="questions"><legend>Questions</legend>\(choices)
+            <fieldset id="questions"\(unlessChecking)><legend>Questions</legend>\(choices)
             <label class="check"><input id="details" type="checkbox"\(replaced?.details == true ? " checked" : "")>Add names, bios and counts</label></fieldset>
-            \(Self.costOfX)<div class="buttons"><button id="start">Start</button></div></div></form></section>
+            \(Self.costOfX)<div class="buttons"><button id="start">\(isOfRefusals ? "Mark them" : "Start")</button></div></div></form></section>
             """
+    }
+
+    private static let aboutRefusals: HTML = """
+        <h2>Add a list of people who have refused</h2><p>It becomes a dataset, and work lists leave its people out at once. \
+        They appear above when their accounts have been looked up.</p>
+        """
+
+    /// `records.js` fills it.
+    private static func chooser(_ id: String, _ label: String, _ chosen: [String]?) -> HTML {
+        """
+        <div><label for="\(id)">\(label)</label><select id="\(id)" data-chosen="\((chosen ?? []).joined(separator: "\n"))"></select>\
+        <div id="\(id)-places"></div></div>
+        """
     }
 
     /// The field for a dataset's senders, which `senders.js` reads.

@@ -15,7 +15,9 @@ extension Endpoints {
             jobs.long(Route(custom: ViewDataset.self, handler: view)),
             jobs.long(
                 Route(ShowDatasetNetwork.self) { operation, call in
-                    try await FollowGraph(of: pace(of: operation.name, call).record, with: access(call)).network()
+                    var graph = try await FollowGraph(of: pace(of: operation.name, call).record, with: access(call))
+                    try graph.take(columns: operation.columns)
+                    return try await graph.network()
                 }),
             Route(ShowDatasetCurve.self) { try await pace(of: $0.name, $1).curve() },
             Route(ShowDatasetWaits.self) { try await pace(of: $0.name, $1).waits() },
@@ -40,7 +42,7 @@ extension Endpoints {
         let record: DatasetRecord = dataset.record
         let folder: String = environment.scratchFolder
         let filter = try RowFilter(operation)
-        try await access(call).require(filter, fits: record)
+        try filter.requireColumns(in: record)
         let copy: AnswerCopy
         var outdatedSince: Timestamp?
         if operation.glimpse, operation.format == nil {

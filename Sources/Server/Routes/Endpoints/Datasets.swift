@@ -3,7 +3,6 @@ import Coding
 import Coordinator
 import Cryptography
 import Datasets
-import Foundation
 import HTTPServer
 import ShardMessages
 import Tables
@@ -13,7 +12,6 @@ import Values
 extension Endpoints {
     /// A filtered page of rows ends after this many reads of the shards, even if it is short: 12,000 rows at most.
     private static let readsPerPage: Int = 6
-    private static let previewRows: Int = 8
     /// A page of rows also ends at this size.
     private static let bytesPerPage: Int = 4 << 20
 
@@ -45,9 +43,7 @@ extension Endpoints {
                 let record: DatasetRecord = try await pace(of: operation.name, call).record
                 var graph = FollowGraph(of: record, asOf: operation.asOf, with: access(call))
                 graph.isWithin = operation.within
-                graph.columns =
-                    operation.columns?.split(separator: ",").map { $0.trimmingCharacters(in: .whitespaces) } ?? []
-                try graph.requireColumns()
+                try graph.take(columns: operation.columns)
                 return .stream(format.contentType) { [graph] write in
                     let summary: FollowGraph.Summary = try await graph.write(format, to: write)
                     var counts: ExportCounts = summary.counts
@@ -126,11 +122,7 @@ extension Endpoints {
         try upload.settings.take(from: operation.from, source: operation.source, titles: operation.sourceTitles) {
             HTTPProblem.invalidRequest($0, field: $1).closing()
         }
-        guard !operation.keepSource || operation.source == nil else {
-            throw MalformedCall(.invalidRequest("Give source or keepSource, not both.", field: "keepSource").closing())
-        }
-        upload.keepsGroup = operation.keepSource
-        upload.contactedColumn = operation.contactedColumn
+        upload.choices.records = RecordPlaces(refused: operation.refused, contacted: operation.contactedColumn)
         upload.settings.group?.optedOut = operation.optedOut
         let stored: (hasReplaced: Bool, notes: ReadingNotes)
         call.meter?.begin(upTo: 0.3, units: file.length ?? .max)
@@ -156,13 +148,15 @@ extension Endpoints {
 
     private func preview(_ operation: PreviewDataset, _ call: Call) async throws -> DatasetPreview {
         guard let file = call.rows else { throw MalformedCall(.invalidRequest("The body must be the file.")) }
-        let choices = ReadingChoices(
+        var choices = ReadingChoices(
             column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet,
             encoding: operation.encoding, headerRow: operation.headerRow
         )
+        choices.records = RecordPlaces(refused: operation.refused, contacted: operation.contactedColumn)
+        choices.recordUse = .workList
         let options = ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: environment.scratchFolder)
         var preview: DatasetPreview = DatasetPreview()
-        var contactHints: [String] = []
+        var survey = RecordSurvey(for: .workList)
         var campaign = EarlierCampaign()
         let removed: RemovedRows? = try await removedRows(of: operation.replaces, call)
         do {
@@ -172,18 +166,10 @@ extension Endpoints {
                 }
                 (preview.columns, preview.column) = (layout.headings, layout.accountColumn + 1)
                 (preview.otherSheets, preview.reading) = (layout.shape.otherSheets, FileReading(layout.notes))
-                let contacts = try ContactColumns(of: layout)
-                preview.contactedColumn = contacts.candidates(in: layout).first.map { layout.headings[$0] }
-                contactHints = contacts.hints(about: layout)
+                survey.add(rows, of: layout)
                 campaign.add(rows)
                 try removed?.add(rows, of: layout)
-                preview.rows += rows.prefix(Self.previewRows - preview.rows.count).map { row in
-                    .with {
-                        $0.cells = row.cells.map(\.text)
-                        $0.account = row.user?.screenName.folded
-                        $0.doubtful = row.isDoubtful ? true : nil
-                    }
-                }
+                preview.add(rows, of: layout)
             }
             preview.reading = FileReading(whole.notes)
         } catch let error as TableError {
@@ -192,8 +178,7 @@ extension Endpoints {
                 throw HTTPProblem(error).closing()
             }
         }
-        let hints: [String] = (preview.reading?.hints ?? []) + contactHints
-        if !hints.isEmpty { preview.reading?.hints = hints }
+        if !preview.rows.isEmpty { preview.add(survey) }
         if !campaign.senders.isEmpty { preview.senders = campaign.senders }
         preview.removedRows = try await removed?.count()
         return preview
@@ -227,7 +212,7 @@ extension Endpoints {
         filter.notContacted = operation.notContacted
         let dataset: DatasetPace = try await pace(of: operation.name, call)
         let record: DatasetRecord = dataset.record
-        try await access(call).require(filter, fits: record)
+        try filter.requireColumns(in: record)
         if format == .xlsx, !filter.leavesRowsOut, dataset.progress.rows >= TableLimits.sheetRows {
             throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
         }
@@ -253,7 +238,7 @@ extension Endpoints {
         filter.text = operation.q?.lowercased()
         filter.notContacted = operation.notContacted
         let record: DatasetRecord = try await access(call).record(named: operation.name)
-        try await access(call).require(filter, fits: record)
+        try filter.requireColumns(in: record)
         let table = AnswerTable(of: record)
         let keys: [String] = TableWriter.keys(for: table.headings)
         let first: Int = try RowCursor.row(call.page.cursor, of: record)
@@ -298,6 +283,55 @@ private struct RowCursor: PackedRecord {
         guard let bytes else { return 0 }
         guard let cursor = try? Self(encoded: bytes), cursor.dataset == record.id else { throw .invalidCursor }
         return cursor.row
+    }
+}
+
+extension RecordPlaces {
+    /// Each parameter has one place on each line.
+    fileprivate init(refused: String?, contacted: String?) {
+        func lines(_ text: String?) -> [String] { text?.split(whereSeparator: \.isNewline).map(String.init) ?? [] }
+        self.init(refused: lines(refused), contacted: lines(contacted))
+    }
+}
+
+extension DatasetPreview {
+    /// So many of the first rows are shown, and half as many again of the later ones that have a record.
+    private static let firstRows: Int = 8
+    /// A column's values are offered if they are no more than this.
+    private static let mostValues: Int = 20
+
+    fileprivate mutating func add(_ batch: [TableRow], of layout: TableLayout) {
+        let records = RecordColumns(of: layout)
+        values += layout.headings.dropFirst(values.count).map { _ in [] }
+        for row in batch {
+            for (column, cell) in zip(values.indices, row.cells) where values[column].count <= Self.mostValues {
+                let isShort: Bool = (1...TableLimits.shownCharacters).contains(cell.text.utf8.count)
+                if isShort, !values[column].contains(cell.text) { values[column].append(cell.text) }
+            }
+            guard rows.count < Self.firstRows * 3 / 2 else { continue }
+            var shown = Row()
+            shown.refused = row.lasting.marks.contains(.doNotContact) ? true : nil
+            shown.contacted = records.contact(in: row) == .no ? nil : true
+            guard rows.count < Self.firstRows || shown != Row() else { continue }
+            shown.cells = row.cells.map(\.text)
+            shown.account = row.user?.screenName.folded
+            shown.doubtful = row.isDoubtful ? true : nil
+            rows.append(shown)
+        }
+    }
+
+    /// Call it after the last row.
+    fileprivate mutating func add(_ survey: RecordSurvey) {
+        let (question, faults): (RecordPlaces, [String]) = (survey.question, survey.faults.map(\.text))
+        values = values.map { $0.count > Self.mostValues ? [] : $0 }
+        possibleRefusals = question.refused.isEmpty ? nil : question.refused
+        possibleContacts = question.contacted.isEmpty ? nil : question.contacted
+        fault = faults.isEmpty ? nil : "The file cannot be used: \(faults.joined(separator: ". Also, "))."
+        // A place that is only guessed is no source yet, so "the file has none" would be wrong.
+        let hints: [String] =
+            (reading?.hints ?? []) + (question.refused.isEmpty ? ["refusals: \(survey.sourcesOfRefusals)"] : [])
+            + (question.contacted.isEmpty ? ["contacts: \(survey.sourcesOfContacts)"] : [])
+        reading?.hints = hints.isEmpty ? nil : hints
     }
 }
 

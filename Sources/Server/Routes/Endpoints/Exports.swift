@@ -22,7 +22,7 @@ extension Endpoints {
         case (.doNotContact, .ndjson):
             return try await exportMarks(operation, call, as: NDJSONExport<MarkedAccount> { $1.write($0) })
         case (.doNotContact, .csv):
-            return try await exportMarks(operation, call, as: CSVExport.marks, withoutIDs: true)
+            return try await exportMarks(operation, call, as: CSVExport.marks)
         case (.users, .graphml), (.accounts, .graphml), (.doNotContact, .graphml):
             throw MalformedCall(.invalidRequest("graphml is a format for follows and relations.", field: "format"))
         case (.relations, .ndjson):
@@ -111,16 +111,15 @@ extension Endpoints {
             format, [{ try await call.run(RelationsCall(of: .everyone, filter: filter, page: $0)) }])
     }
 
-    /// - Parameter withoutIDs: whether it also has the marks that have no id yet. Programs that read JSON expect one.
     private func exportMarks(
-        _ operation: Export, _ call: Call, as format: some FileFormat<MarkedAccount>, withoutIDs: Bool = false
+        _ operation: Export, _ call: Call, as format: some FileFormat<MarkedAccount>
     ) async throws -> Answer {
         guard operation.service == nil, operation.asOf == nil else {
             let field: String = operation.service == nil ? "asOf" : "service"
             throw MalformedCall(.invalidRequest("\(field) does not work in an export of do-not-contact.", field: field))
         }
-        // These are read first, so that a mark which gets its id meanwhile is not missed.
-        let waiting: [MarkedAccount] = withoutIDs ? try await access(call).waitingMarks() : []
+        // The marks without an id are read first, so that one which gets it meanwhile is not missed.
+        let waiting: [MarkedAccount] = try await access(call).waitingMarks()
         return try await stream(
             format, [{ try await markedAccounts($0, call) }, { _ in Listing(items: waiting, next: nil) }])
     }

@@ -19,6 +19,7 @@ extension HTTPProblem {
                 .invalidFields(detail, field: error.field)
             }
         readingOptions = error.advisedOptions ?? ""
+        (possibleRefusals, possibleContacts) = (error.question.refused, error.question.contacted)
     }
 
     /// A refusal of the coordinator.

@@ -162,7 +162,7 @@ struct ContactRouteTests {
     @Test("a column of one's own gives ticks, and a preview offers it")
     func contactedColumn() async throws {
         try await run { office, _ in
-            let rows = zip(Self.people, ["4.3.2026", " No ", "by mail", "-"]).map { "\($0),x,\($1)" }
+            let rows = zip(Self.people, ["4.3.2026", " No ", "x", "-"]).map { "\($0),x,\($1)" }
             let header = "handle,did,not contacted,Contacted on"
             let added = try await office.add("own?contactedColumn=contacted%20on", rows, header: header)
             #expect(added["columns"].array.count == 4)
@@ -173,7 +173,10 @@ struct ContactRouteTests {
             let file = ByteBuffer(string: ([header] + rows).joined(separator: "\n"))
             let api = office.node.api
             let preview = try await api.raw(.POST, "/v1/dataset-previews", token: api.operatorToken, body: file)
-            #expect(preview.json["contactedColumn"] == "Contacted on")
+            #expect(preview.json["possibleContacts"] == ["Contacted on"])
+            let chosen = try await api.raw(
+                .POST, "/v1/dataset-previews?contactedColumn=Contacted+on", token: api.operatorToken, body: file)
+            #expect(chosen.json["rows"].array.map { $0["contacted"] == true } == [true, false, true, false])
             let wrong = try await api.raw(
                 .PUT, "/v1/datasets/wrong?contactedColumn=sent", token: api.operatorToken, body: file)
             #expect(wrong.json["field"] == "contactedColumn")

@@ -337,39 +337,35 @@ struct TermsTests {
         try await run { office, _ in
             try await office.add(
                 "people", ["h1.example,7,0.5,02134", "h2.example,,-2,10"], header: "handle,seats,share,zip")
-            let text = try await office.call(.GET, "datasets/people/graph?columns=zip").text
+            let text = try await office.call(.GET, "datasets/people/graph?columns=zip,seats,share").text
             let keys = text.matches(of: /attr.name="(\w+)" attr.type="(\w+)"/).suffix(4).map { "\($0.1) \($0.2)" }
             #expect(keys == ["seats long", "share double", "zip string", "label string"])
             #expect(text.contains(">h2.example</data></node>"))
         }
     }
 
-    @Test("a graph has numbers, repeated values and named columns, and never her records")
+    @Test("a graph has only the named columns, and never her records")
     func ownColumns() async throws {
         try await run { office, _ in
             let rows: [String] = [1, 2, 3, 3, 3].map {
                 "h\($0).example,\($0 == 1 ? "" : "city"),\($0),\($0)@example.org,49301\($0),\($0 == 1 ? "" : "x,x,x")"
             }
-            try await office.add("people", rows, header: "handle,desk,seats,email,phone,contactedAt,note,doNotContact")
-            for (query, named) in [("", ""), ("?columns=Email", " email")] {
+            try await office.add("people", rows, header: "handle,desk,siège,email,phone,contactedAt,note,doNotContact")
+            for (query, named) in [("", ""), ("?columns=Email,si%C3%A8ge", " siège email")] {
                 let text = try await office.call(.GET, "datasets/people/graph\(query)").text
                 let keys = text.matches(of: /attr.name="(\w+)"/).map(\.1).joined(separator: " ")
-                #expect(keys.hasSuffix("inDataset handle desk seats\(named) label"), "\(keys)")
+                #expect(keys.hasSuffix("inDataset handle\(named) label"), "\(keys)")
                 #expect(text.contains("@example.org") == !named.isEmpty)
             }
-            #expect(try await office.call(.GET, "datasets/people/network").json["columns"] == ["desk"])
+            #expect(try await office.call(.GET, "datasets/people/network").json["columns"] == [])
+            #expect(try await office.call(.GET, "datasets/people/network?columns=desk").json["columns"] == ["desk"])
+            #expect(try await office.show("people")["graphColumns"] == ["desk", "siège", "email", "phone"])
             let picture = try await office.call(.GET, "datasets/people/graph?format=html&columns=email").text
             #expect(picture.contains("1@example.org"))
             for column in ["note", "missing"] {
                 let refused = try await office.node.api.operate(.GET, "/v1/datasets/people/graph?columns=\(column)")
                 #expect(refused.status == 409)
             }
-            let shared: [String] = (1...5).map {
-                "h\($0).example," + ($0 == 1 ? "ed@example.org,in hospital" : "desk@example.org,no reply")
-            }
-            try await office.add("shared", shared, header: "handle,inbox,Notes")
-            let graph: String = try await office.call(.GET, "datasets/shared/graph").text
-            #expect(graph.contains("h1.example") && !graph.contains("ed@") && !graph.contains("hospital"))
         }
     }
 }

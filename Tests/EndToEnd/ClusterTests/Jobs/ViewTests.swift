@@ -111,7 +111,7 @@ struct ViewTests {
             let network: JSON = try await office.call(.GET, "datasets/people/network").json
             let ends: [JSON] = network["edges"].array.map { network["nodes"][$0.int ?? 0]["name"] }
             #expect(ends == (2...5).flatMap { [.string("h\($0).example"), "h1.example"] })
-            #expect(network["columns"] == ["party"] && network["unreadLists"] == 0)
+            #expect(network["unreadLists"] == 0)
             #expect(network["inside"].array.map { [$0["name"], $0["followedBy"]] } == [["h1.example", 4]])
             #expect(network["outside"] == [["name": "h6.example", "followedBy": 2]])
 
@@ -123,7 +123,7 @@ struct ViewTests {
         }
     }
 
-    @Test("the picture has no column that differs from person to person, and says which answers are not settled")
+    @Test("the picture has no column that was not named, and says which answers are not settled")
     func shared() async throws {
         try await TestNode.run { node in
             var sky = Sky(count: 4)
@@ -143,7 +143,7 @@ struct ViewTests {
                 }
             }
             let network: JSON = try await office.call(.GET, "datasets/people/network").json
-            #expect(network["columns"] == ["party"] && network["unsettled"] == 4)
+            #expect(network["columns"] == [] && network["unsettled"] == 4)
             let page: Answer = try await office.node.api.operate(.GET, "/dashboard/datasets/people")
             #expect(page.text.contains("No account has its confirmed answer yet."))
         }

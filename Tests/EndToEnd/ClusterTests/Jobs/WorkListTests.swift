@@ -82,6 +82,8 @@ struct WorkListTests {
             try await office.add("first?replace=true", names)
             let refusals = try await office.call(.GET, "export?what=do-not-contact").text
             #expect(refusals.matches(of: /(h\d).example,,\S+,yes/).map(\.1) == ["h1", "h3"])
+            let objects = try await office.lines("export?what=do-not-contact&format=ndjson")
+            #expect(objects.map { $0["account"] } == ["h1.example", "h3.example"])
             #expect(try await office.call(.DELETE, "users/h3.example").headers["X-Dmcheck-Blocked"] == ["true"])
 
             try await office.work(in: &sky)
@@ -90,25 +92,38 @@ struct WorkListTests {
         }
     }
 
-    @Test("a file is refused if it may have a contact or a refusal that would not count")
-    func unreadRecords() async throws {
+    @Test("an upload asks once about her records, and the dataset remembers her answer and the encoding")
+    func namedRecords() async throws {
         try await run { office, _ in
             let api = office.node.api
-            for (file, remedy) in [
-                ("handle,Sent,Messaged\nh1.example,no,yes\n", "--contacted-column Messaged"),
-                ("handle,Messaged,contactedAt\nh1.example,,x\nh2.example,x,\n", "row 3 has a tick"),
-                ("handle,doNotContact\nh1.example,\nh1.example (old),x\n", "row 3 is marked doNotContact"),
-            ] {
-                let answer = try await api.raw(
-                    .PUT, "/v1/datasets/unclear", token: api.operatorToken, body: ByteBuffer(string: file))
-                #expect(answer.status == 422 && answer.text.contains(remedy), "\(answer.text)")
+            func upload(_ target: String, _ bytes: [UInt8]) async throws -> Answer {
+                try await api.raw(
+                    .PUT, "/v1/datasets/\(target)", token: api.operatorToken, body: ByteBuffer(bytes: bytes))
             }
-            let rows = ["h1.example,yes", "h2.example,"]
-            try await office.add("parcels?contactedColumn=none", rows, header: "handle,Sent")
-            #expect(try await office.offered("parcels") == ["h1.example", "h2.example"])
-            try await office.add("letters?contactedColumn=Sent", rows, header: "handle,Sent")
-            #expect(try await office.offered("letters") == ["h2.example"])
-            try await office.add("export", ["h1.example,yes,2026-03-04"], header: "handle,Sent,contactedAt")
+            let header = "handle,Refusé,status,Messaged"
+            let rows = [
+                "h1.example,oui,,", "h2.example,,unsubscribed,", "h3.example,,,x", "h4.example,non,,", "h5.example,,,",
+            ]
+            let text: String = ([header] + rows).joined(separator: "\n")
+            let western: [UInt8] = text.unicodeScalars.map { UInt8($0.value) }
+            let question = try await upload("club?encoding=Windows-1252", western)
+            #expect(question.status == 422 && question.json["possibleContacts"] == ["Messaged"])
+            #expect(question.json["possibleRefusals"] == ["Refusé", "status=unsubscribed"])
+            #expect(try await upload("graph?ask=followings", Array(text.utf8)).status == 201)
+
+            let answer = "refused=Refus%C3%A9&refused=status%3Dunsubscribed&contactedColumn=Messaged"
+            #expect(try await upload("club?encoding=Windows-1252&\(answer)", western).status == 201)
+            #expect(try await office.offered("club") == ["h4.example", "h5.example"])
+            #expect(try await upload("club?replace=true", western + "\nh6.example,x,,".utf8).status == 200)
+            let export = try await upload("club?replace=true", Array((text + "\nh6.example,,,").utf8))
+            #expect(export.json["columns"][1] == "Refusé" && export.json["encoding"] == "Windows-1252")
+            #expect(try await office.offered("club") == ["h4.example", "h5.example"])
+            #expect(
+                try await upload("club?replace=true", Array(text.replacing("status", with: "state").utf8)).status == 422
+            )
+
+            try await office.add("refusals?refused=all", ["h4.example"], header: "handle")
+            #expect(try await office.offered("club") == ["h5.example"])
         }
     }
 
@@ -125,28 +140,16 @@ struct WorkListTests {
         }
     }
 
-    @Test("an unknown word in flags stays, and there is no work list until its row is marked")
+    @Test("an unknown word in flags stays, and counts only if she names it")
     func unknownFlag() async throws {
         try await run { office, sky in
-            let rows = ["h1.example,,,,,", "h2.example,,,,,refused"]
-            try await office.add("people", rows, header: "handle,accountID,currentName,verdict,checkedAt,flags")
+            let header = "handle,accountID,currentName,verdict,checkedAt,flags"
+            let rows = ["h1.example,,,,,vip", "h2.example,,,,,refused"]
+            try await office.add("people?refused=flags%3Drefused", rows, header: header)
             try await office.work(in: &sky)
-            #expect(try await office.table("people").map { $0["flags"] } == ["", "refused"])
+            #expect(try await office.table("people").map { $0["flags"] } == ["vip", "doNotContact refused"])
             #expect(try await !office.call(.GET, "datasets/people/graph").text.contains("refused"))
-            for path in ["export?only=dm", "rows?notContacted=true", "view?worklist=true"] {
-                let answer = try await office.node.api.operate(.GET, "/v1/datasets/people/\(path)")
-                #expect(answer.status == 409)
-                #expect(
-                    answer.json["detail"].string?.hasPrefix(#"row 3 (h2.example) has the unknown word "refused""#)
-                        == true)
-            }
-            try await office.add("second", ["h1.example", "h2.example"], header: "handle")
-            try await office.work(in: &sky)
-            let second = try await office.node.api.operate(.GET, "/v1/datasets/second/export?only=dm")
-            #expect(second.status == 409 && second.text.contains("(h2.example) of the dataset people"))
-            #expect(try await office.node.api.operate(.DELETE, "/v1/datasets/people").text.contains("possible refusal"))
-            try await office.call(.PUT, "datasets/people/notes/did:plc:person1", ["doNotContact": true])
-            for name in ["people", "second"] { #expect(try await office.offered(name) == ["h1.example"]) }
+            #expect(try await office.offered("people") == ["h1.example"])
         }
     }
 

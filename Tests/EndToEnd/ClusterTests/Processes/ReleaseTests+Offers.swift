@@ -5,7 +5,7 @@ import Testing
 
 extension RealNodes.ReleaseTests {
     /// The changelog names these.
-    private static let removed = ["get /v1/backup/shards/{}"]
+    private static let removed = ["get /v1/backup/shards/{}", "keepSource", "--keep-source"]
 
     @Test("its routes, parameters, metrics, limits, commands and flags remain", arguments: releases.suffix(1))
     func offers(release: String) async throws {
@@ -47,7 +47,9 @@ extension RealNodes.ReleaseTests {
                     names = text.contains("USAGE: \(row[1])") ? text : nil
                 }
                 let words = names?.split { $0.isWhitespace || $0 == "," || $0 == "/" }.map(String.init)
-                let wanted = row.dropFirst(2).flatMap { $0.components(separatedBy: " ") }
+                let wanted = row.dropFirst(2).flatMap { $0.components(separatedBy: " ") }.filter {
+                    !Self.removed.contains($0)
+                }
                 #expect(words.map(Set.init)?.isSuperset(of: wanted) == true, "\(row)")
             }
         }

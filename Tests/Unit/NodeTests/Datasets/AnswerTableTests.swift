@@ -1,3 +1,4 @@
+import Coding
 import Datasets
 import ShardMessages
 import Tables
@@ -41,5 +42,19 @@ struct AnswerTableTests {
             verdict: earlier[0], checkedAt: Self.days[1], changedAt: earlier[1], previousVerdict: earlier[2])
         let row = AnswerRow(ownCells: [], answer: answer, earlier: seed)
         #expect(AnswerTable(ownHeadings: [], questions: [.dm]).cells(of: row)[4...5].map(\.text) == expected)
+    }
+
+    @Test("a row that 0.11.0 stored with an unknown word is off the work list", arguments: ["refused", nil])
+    func unknownWord(word: String?) throws {
+        var stored = ByteWriter()
+        stored.put([Cell("a")], EarlierAnswer?.none, RowLook(), false, [MergedValue](), [Int]())
+        stored.put(false, false, ["refused"], word, 3)
+        var answer = AccountAnswer(user: UserReference(screenName: try #require(ScreenName("a"))))
+        answer.verdict = .dm
+        let record = DatasetRecord(id: DatasetID(rawValue: 1), name: try #require(DatasetName("people")))
+        let row = try AnswerRow(
+            AnsweredRow(number: 0, cells: stored.bytes, answer: answer), of: record, groupColumn: nil)
+        #expect(RowFilter(only: RowFilter.Answers("dm")).omission(of: row) == (word == nil ? nil : .unknownWord))
+        #expect(RowFilter().keeps(row))
     }
 }

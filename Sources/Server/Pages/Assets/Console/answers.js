@@ -31,6 +31,7 @@ const leftOutWords = {
   contacted: "contacted",
   contactedElsewhere: "contacted in other datasets",
   doNotContact: "with “do not contact”",
+  unknownWord: "with a word that may be a refusal (load the file again)",
   unconfirmed: "not confirmed yet",
   disputed: "on which volunteers disagree",
   demo: "with a made-up answer",

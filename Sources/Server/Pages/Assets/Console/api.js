@@ -11,19 +11,24 @@ const retrySeconds = 1;
 
 /** An answer that is not a success. */
 export class Problem extends Error {
-  /** @param {number} status @param {string} detail @param {string} [field] The one that is at fault. @param {string[]} [reasons] */
-  constructor(status, detail, field, reasons) {
+  /**
+   * @param {number} status @param {string} detail
+   * @param {{ field?: string, reasons?: string[], possibleRefusals?: string[], possibleContacts?: string[] }} [more] `field` is at fault.
+   */
+  constructor(status, detail, { field, reasons, possibleRefusals = [], possibleContacts = [] } = {}) {
     super(detail);
     this.status = status;
     this.field = field;
     this.reasons = reasons;
+    this.possibleRefusals = possibleRefusals;
+    this.possibleContacts = possibleContacts;
   }
 }
 
 /** @param {Response} response @param {any} json Its body. @returns {Problem} */
 export function problemOf({ status }, json) {
   if (status === 401) return new Problem(401, "Your session has ended. Please sign in again.");
-  return new Problem(status, json?.detail ?? `The node answered ${status}.`, json?.field, json?.reasons);
+  return new Problem(status, json?.detail ?? `The node answered ${status}.`, json ?? {});
 }
 
 /** The node takes a plus sign for a blank only in some parameters. @param {URLSearchParams} query @returns {string} */

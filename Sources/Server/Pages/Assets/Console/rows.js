@@ -7,7 +7,7 @@ import { canWriteWords, handle, outsideLink, profileLink, verdictWords } from ".
 /**
  * @typedef {import("./notes.js").Notes} Notes
  * @typedef {import("./ticks.js").Ticks} Ticks
- * @typedef {{ number: number, account?: string, contact?: import("./contacts.js").Contact }} RowFacts
+ * @typedef {{ number: number, account?: string, unknownWord?: boolean, contact?: import("./contacts.js").Contact }} RowFacts
  * @typedef {{ headings: string[], accountColumn: string, added: Record<string, string>, rows: (RowFacts & { cells: string[] })[] }} Table
  * @typedef {RowFacts & { cells: Map<string, string>, added: Record<string, string | undefined> }} Row
  * `cells` go by their headings, and `added` has dmcheck's by their plain names.
@@ -102,13 +102,12 @@ function inWords(kind, text) {
   return /^\d+$/.test(text) ? number(Number(text)) : text;
 }
 
-/**
- * Whether the person has refused, or may have: a word in `flags` that dmcheck never writes can be the owner's way of saying so.
- * @param {Row} row @param {Ticks} ticks @returns {boolean}
- */
-function mayHaveRefused({ added: { accountID = "", flags = "" } }, ticks) {
-  return ticks.isTicked(accountID, "doNotContact") || flags.split(" ").some(word => word && !Object.hasOwn(flagWords, word));
-}
+/** Whether the person has refused, or a work list leaves the row out as a possible refusal. @param {Row} row @param {Ticks} ticks @returns {boolean} */
+const mayHaveRefused = ({ added: { accountID = "" }, unknownWord }, ticks) =>
+  ticks.isTicked(accountID, "doNotContact") || unknownWord === true;
+
+/** Whether the answer is that the reader's message is accepted. @param {Row} row @returns {boolean} */
+const accepts = ({ added: { canWrite, verdict } }) => (canWrite ? canWrite === "yes" : verdict === "dm");
 
 /** @param {Row} row @returns {boolean} */
 const isDoubtful = ({ added: { flags = "" } }) => flags.split(" ").includes("doubtful");
@@ -213,7 +212,7 @@ export function mainColumns(table, rows, ticks, notes, isWorkList) {
     );
   const contactColumns = [
     contactColumn("write", "Message", undefined, (id, account, row) =>
-      ticks.writeCell(id, account, mayAccept(row) && !mayHaveRefused(row, ticks) && !isDoubtful(row)),
+      ticks.writeCell(id, account, mayAccept(row) && !mayHaveRefused(row, ticks) && !isDoubtful(row), accepts(row)),
     ),
     contactColumn("contacted", "Contacted", added.contactedAt, (id, account) => ticks.tickCell(id, account)),
     contactColumn("own-note", "Note", added.note, (id, account) => notes.noteCell(id, account)),

@@ -76,8 +76,8 @@ export class Ticks {
     return element("div", { className: "check" }, ...parts, element("small", {}, ...words));
   }
 
-  /** @param {string} id @param {string} account @param {boolean} canWrite @returns {HTMLElement[]} */
-  writeCell(id, account, canWrite) {
+  /** @param {string} id @param {string} account @param {boolean} mayWrite @param {boolean} accepts By its answer. @returns {HTMLElement[]} */
+  writeCell(id, account, mayWrite, accepts) {
     /** @type {(does: string, textContent: string, className: string) => HTMLElement[]} */
     const button = (does, textContent, className) => {
       const properties = { type: "button", name: `${does} ${id}`, ariaLabel: `${textContent}: ${account}`, textContent, className };
@@ -85,7 +85,7 @@ export class Ticks {
     };
     if (this.isTicked(id, "doNotContact")) return [];
     if (this.#made.get(id) === this.#contacts.of(id).contactedAt) return button("undo", "Undo", "quiet");
-    return canWrite && !this.isDealtWith(id) ? button("write", "Write", "") : [];
+    return mayWrite && !this.isDealtWith(id) ? button("write", "Write", accepts ? "" : "quiet") : [];
   }
 
   /** @param {string} id @param {string} account @returns {HTMLElement[]} */

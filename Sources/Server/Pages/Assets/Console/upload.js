@@ -7,6 +7,7 @@ import { allDatasets, checkFollowersAgain } from "./followers.js";
 import { actorIn, groupReader, readPasted } from "./group.js";
 import { callAsJob } from "./jobs.js";
 import { prepareToLeave } from "./private.js";
+import { RecordChooser } from "./records.js";
 import { rememberSenders, typedSenders } from "./senders.js";
 import { counted, isolated } from "./words.js";
 
@@ -14,8 +15,9 @@ import { counted, isolated } from "./words.js";
  * @typedef {{ sheet?: string, otherSheets: string[], encoding?: string, idColumn?: string, remarks: string[],
  *   emptyCells: number, invalidCells: number, firstInvalid: { line: number, value: string }[],
  *   doubtfulCells?: number, firstDoubtful?: { line: number, value: string }[], hints?: string[] }} Reading
- * @typedef {{ columns: string[], column: number, byPlatform?: Record<string, number>, reading?: Reading, contactedColumn?: string, senders?: string[],
- *   rows: { cells: string[], account?: string, doubtful?: boolean }[] }} Preview
+ * @typedef {{ columns: string[], column: number, byPlatform?: Record<string, number>, reading?: Reading, senders?: string[],
+ *   values: string[][], possibleRefusals?: string[], possibleContacts?: string[], fault?: string,
+ *   rows: { cells: string[], account?: string, doubtful?: boolean, refused?: boolean, contacted?: boolean }[] }} Preview
  */
 
 // The node chooses the column by the first megabyte.
@@ -64,10 +66,25 @@ function findings({ sheet, otherSheets, encoding, remarks, emptyCells, invalidCe
   ].filter(Boolean);
 }
 
+/** The node's messages name the options of the commands. Each has a field here. @param {string} message @returns {string} */
+function inWordsOfForm(message) {
+  const options = /--(column|id-column|sheet|header-row|encoding|refused|contacted-column)\b/.source;
+  const field = (/** @type {string} */ id) => `the field “${document.querySelector(`label[for="${id}"]`)?.textContent}”`;
+  return message
+    .replace(/ \(over HTTP: \w+=\)| HEADING or --[\w-]+ NUMBER/g, "")
+    .replace(/name those that count with (--[\w-]+) .*?=\*"/g, "choose those that count, or anything, in $1")
+    .replace(new RegExp(`, use: ${options}`), (_, id) => `, set ${field(id)} to`)
+    .replace(new RegExp(`leave ${options} out`), (_, id) => `empty ${field(id)}`)
+    .replace(new RegExp(`(?<=^|\\s)${options}`, "g"), (_, id) => field(id))
+    .replace("run: dmcheck check FILE", "choose that file")
+    .replace("run: dmcheck check", "paste");
+}
+
 class UploadForm {
   #column = find("column", HTMLSelectElement);
   #ids = find("id-column", HTMLSelectElement);
-  #contacted = find("contacted-column", HTMLSelectElement);
+  #refused = new RecordChooser("refused", () => this.preview(this.#column.value, false));
+  #contacted = new RecordChooser("contacted-column", () => this.preview(this.#column.value, false));
   #sheet = find("sheet", HTMLSelectElement);
   #encoding = find("encoding", HTMLSelectElement);
   #reading = new AbortController();
@@ -88,7 +105,8 @@ class UploadForm {
     const sheet = this.#sheet.value || input("sheet-name").value.trim();
     const headerRow = input("header-row").value.trim();
     const choices = { column, sheet, headerRow, idColumn: this.#ids.value, encoding: this.#encoding.value };
-    return new URLSearchParams(Object.entries(choices).filter(([, value]) => value));
+    const records = { refused: this.#refused.value, contactedColumn: this.#contacted.value };
+    return new URLSearchParams(Object.entries({ ...choices, ...records }).filter(([, value]) => value));
   }
 
   /** Ends the reading that is under way. @returns {AbortSignal} */
@@ -180,13 +198,19 @@ class UploadForm {
     return this.preview("");
   }
 
-  /** @param {string} column Its number; empty to let the node choose. @returns {Promise<void>} */
-  async preview(column) {
+  /**
+   * @param {string} column Its number; empty to let the node choose.
+   * @param {boolean} [isOtherTable] Whether what she has chosen so far was about other rows.
+   * @returns {Promise<void>}
+   */
+  async preview(column, isOtherTable = !column) {
     const signal = this.#beginReading();
     // Start must not send one file with the column of another.
-    if (!column) part("preview").hidden = true;
-    if (!column) this.#ids.value = "";
-    if (!column) this.#contacted.replaceChildren();
+    if (isOtherTable) {
+      part("preview").hidden = true;
+      this.#ids.value = "";
+      for (const chooser of [this.#refused, this.#contacted]) chooser.reset(Boolean(input("file").files?.length));
+    }
     const file = this.#source?.file;
     if (!file) return;
     this.#say("Reading…");
@@ -198,6 +222,13 @@ class UploadForm {
     } catch (error) {
       if (signal.aborted || !(error instanceof Problem)) return;
       part("preview").hidden = true;
+      const { encoding } = this.#setting;
+      if (error.field === "encoding" && encoding && encoding !== "UTF-8" && !this.#encoding.value) {
+        // The corrected file is probably saved like the one before.
+        if (![...this.#encoding.options].some(({ value }) => value === encoding)) this.#encoding.add(new Option(encoding, encoding));
+        [this.#encoding.value, part("encodings").hidden] = [encoding, false];
+        return this.preview(column);
+      }
       // A file whose column is unclear can be read with any column.
       const unclear = error.status === 422 ? await read("1").catch(() => null) : null;
       if (signal.aborted) return;
@@ -209,13 +240,16 @@ class UploadForm {
 
   /** @param {unknown} error @returns {void} */
   #sayRefusal(error) {
-    const needsEncoding = error instanceof Problem && error.field === "encoding";
-    this.#say(messageOf(error) + (needsEncoding ? " Here, choose the encoding below." : ""), "failed");
-    if (needsEncoding) part("encodings").hidden = false;
+    this.#say(inWordsOfForm(messageOf(error)), "failed");
+    if (!(error instanceof Problem)) return;
+    if (error.field === "encoding") part("encodings").hidden = false;
+    if (error.possibleRefusals.length > 0) this.#refused.ask(error.possibleRefusals, true);
+    if (error.possibleContacts.length > 0) this.#contacted.ask(error.possibleContacts, true);
   }
 
   /** @param {Preview} preview @param {boolean} isChosen @param {number} scale How many times larger the file is than its sample. @returns {void} */
-  #show({ columns, column, reading, rows, contactedColumn, senders, byPlatform = {} }, isChosen, scale) {
+  #show(preview, isChosen, scale) {
+    const { columns, column, reading, rows, values, senders, byPlatform = {} } = preview;
     if (reading?.sheet && reading.otherSheets.length > 0 && this.#sheet.length === 0) {
       this.#sheet.replaceChildren(...[reading.sheet, ...reading.otherSheets].map(name => new Option(name, name)));
       [part("sheets").hidden, part("sheet-names").hidden] = [false, true];
@@ -229,28 +263,25 @@ class UploadForm {
       this.#ids.replaceChildren(found, new Option("Go by the names", "none"), ...choices());
     }
     const sentences = [...(this.#source?.remarks ?? []), ...(isChosen && reading ? findings(reading) : [])];
-    if (!this.#contacted.value) {
-      // Only she knows what a heading such as "Sent" means, so the form cannot be sent until she has chosen.
-      const first = contactedColumn ? [new Option("Please choose", ""), new Option("None", "none")] : [new Option("None", "")];
-      this.#contacted.replaceChildren(...first, ...columns.filter(Boolean).map(heading => new Option(heading, heading)));
-      this.#contacted.required = Boolean(contactedColumn);
-    }
-    if (!this.#contacted.value && contactedColumn) {
-      sentences.push(`If the column “${contactedColumn}” says who was contacted, choose it above. If no column does, choose “None”.`);
-    } else if (!["", "none"].includes(this.#contacted.value)) {
-      sentences.push(
-        `Rows count as contacted according to the column “${this.#contacted.value}”, unless the cell is empty, no, false, 0 or -.`,
-      );
-    }
+    const own = columns.map((heading, index) => (isChosen && index === column - 1 ? "" : heading));
+    this.#refused.offer(own, values, reading?.otherSheets ?? []);
+    this.#contacted.offer(own, values);
+    const asksDM = new FormData(find("upload-form", HTMLFormElement)).getAll("ask").includes("dm");
+    this.#refused.ask((isChosen && preview.possibleRefusals) || [], asksDM);
+    this.#contacted.ask((isChosen && preview.possibleContacts) || [], asksDM);
+    if (this.#refused.isOpen) sentences.push("The file may say who has refused. Tick the places that do, or “Nobody”.");
+    if (this.#contacted.isOpen) sentences.push("The file may say who was contacted. Tick the places that do, or “Nobody”.");
     if (senders) sentences.push(this.#takeSenders(senders));
     if (scale > 1) sentences.push("Only the beginning of this large file has been looked at.");
     part("findings").replaceChildren(...sentences.map(text => element("li", {}, text)));
     this.#column.value = isChosen ? String(column) : "";
-    const cells = rows.map(row => [
-      ...(isChosen ? [(row.account ?? "no account") + (row.doubtful ? " (doubtful)" : "")] : []),
-      ...row.cells,
-    ]);
+    /** @type {(row: Preview["rows"][number]) => string} */
+    const remarks = row => (row.doubtful ? " (doubtful)" : "") + (row.refused ? " (has refused)" : row.contacted ? " (contacted)" : "");
+    const cells = rows.map(row => [...(isChosen ? [(row.account ?? "no account") + remarks(row)] : []), ...row.cells]);
     part("first-rows").replaceChildren(isChosen ? textTable(["read as", ...headings], cells, column) : textTable(headings, cells));
+    for (const [number, line] of [...part("first-rows").querySelectorAll("tbody tr")].entries()) {
+      line.classList.toggle("marked", isChosen && Boolean(rows[number].refused || rows[number].contacted));
+    }
     const [onX, onBluesky] = [byPlatform.x, byPlatform.bluesky].map(count => (isChosen ? Math.round((count ?? 0) * scale) : 0));
     const about = scale > 1 ? "about " : "";
     this.#hasBluesky = onBluesky > 0;
@@ -259,6 +290,7 @@ class UploadForm {
     part("preview").hidden = false;
     if (isNew) reveal("preview");
     if (!isChosen) return this.#say("It is not clear which column has the accounts. Please choose it.", "waiting");
+    if (preview.fault) return this.#say(inWordsOfForm(preview.fault), "failed");
     const counts = [
       onBluesky > 0 ? `${about}${counted(onBluesky, "account")} on Bluesky` : "",
       onX > 0 ? `${about}${counted(onX, "account")} on X` : "",
@@ -323,7 +355,10 @@ class UploadForm {
     // A corrected file keeps the senders that it does not set, even if their names have passed to others since.
     const hasNewSenders = replaces ? input("senders").value !== input("senders").defaultValue : senders && this.#hasBluesky;
     if (hasNewSenders) options.set("from", senders || "none");
-    if (this.#contacted.value) options.set("contactedColumn", this.#contacted.value);
+    // Otherwise the node would take the places that it remembers.
+    for (const [id, name] of Object.entries({ refused: "refused", "contacted-column": "contactedColumn" })) {
+      if (part(id).dataset.chosen && !options.has(name)) options.set(name, "none");
+    }
     const { groups, optedOut } = this.#source ?? {};
     if (groups) options.set("source", groups.map(group => group.address).join(" "));
     if (groups) options.set("optedOut", String(optedOut));
@@ -331,10 +366,9 @@ class UploadForm {
       if (replaces) {
         options.set("replace", "true");
         this.#say("Comparing the rows…", "waiting");
-        const { about, source, rows } = await call("GET", `/v1/datasets/${replaces}`);
+        const { about, rows } = await call("GET", `/v1/datasets/${replaces}`);
         if (!(await this.#mayReplace(file, replaces, rows))) return this.#say("The dataset stays as it is.");
         options.set("about", about);
-        if (source && !groups) options.set("keepSource", "true");
       }
       this.#say("Adding the rows. Please keep this page open.", "waiting");
       if (groups && groups.length > 1) options.set("sourceTitles", groups.map(group => group.title).join("; "));
@@ -355,7 +389,7 @@ class UploadForm {
 export function enableUpload(section) {
   const form = new UploadForm(section.dataset);
   input("file").addEventListener("change", () => form.takeFile());
-  if (!section.dataset.replaces) rememberSenders();
+  if (!section.dataset.replaces && !part("writers").hidden) rememberSenders();
   on(part("followers"), "click", () => form.takeFollowers());
   input("senders").addEventListener("keydown", event => {
     if (event.key !== "Enter" || !part("preview").hidden) return;
@@ -369,9 +403,13 @@ export function enableUpload(section) {
     else form.forget();
   });
   for (const id of ["sheet", "sheet-name", "header-row", "encoding"]) part(id).addEventListener("change", () => form.preview(""));
-  for (const id of ["column", "id-column", "contacted-column"]) {
+  for (const id of ["column", "id-column"]) {
     part(id).addEventListener("change", () => form.preview(find("column", HTMLSelectElement).value));
   }
+  // Only a list of people to write to needs an answer about its records.
+  part("questions").addEventListener("change", ({ target }) => {
+    if (target instanceof HTMLInputElement && target.value === "dm") form.preview(find("column", HTMLSelectElement).value, false);
+  });
   // A browser keeps the chosen file when the page is reloaded.
   if (input("file").files?.length) form.takeFile();
   on(section, "submit", () => form.start());

@@ -83,8 +83,22 @@ extension RealNodes {
                     let rows = try await world.run("check @me.example @friend.example --except ~/asked.csv --json").rows
                     #expect(rows.map { $0["account"] } == ["friend.example"], "\(text)")
                 }
-                try Self.write("Twitter / @ann", in: world)
-                #expect(try await world.run("check @me.example --except ~/asked.csv").said.contains("another platform"))
+            }
+        }
+
+        @Test("an exclusion that can leave nobody out is refused")
+        func nobody() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 0) { world in
+                try Self.write("account / friend", in: world)
+                try Self.write("Name,Bluesky", to: "empty.csv", in: world)
+                for (value, cause) in [
+                    ("~/empty.csv", "no account on Bluesky"),
+                    ("~/asked.csv", "no account on Bluesky"), ("@friend", "is an account on X"),
+                    ("@freind.example", "no such account"),
+                ] {
+                    #expect(
+                        try await world.run("check @friend.example --except \(value)", status: 1).said.contains(cause))
+                }
             }
         }
 

@@ -140,10 +140,10 @@ extension RealNodes {
                 try await Self.typeRows(for: group, in: world)
                 try await world.run("dataset add ~/people.ndjson --from \(group.senders)")
                 let set = try await world.run("dataset set people --source \(group.addresses.joined(separator: "\t"))")
-                #expect(set.said.contains("--replace --keep-source") == (group == .several))
+                #expect(set.said.contains("again with --replace") == (group == .several))
                 if group == .several {
                     // Only a dataset that has its sources already takes over the file's column `groups`.
-                    try await world.run("dataset add ~/people.ndjson --from \(group.senders) --replace --keep-source")
+                    try await world.run("dataset add ~/people.ndjson --from \(group.senders) --replace")
                 }
 
                 var table = world.rows(of: "people.ndjson")

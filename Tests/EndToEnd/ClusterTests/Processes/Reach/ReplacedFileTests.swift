@@ -26,7 +26,7 @@ extension RealNodes {
                     ("check ~/mine.csv --ask followings --graph ~/g.graphml --columns rely", "some of"),
                     ("check --from me.example --except ~/mine.csv ~/next.xlsx", "--except takes one value"),
                     ("check --from me.example,p1.example --except ~/mine.csv ~/next.xlsx", "--except takes one value"),
-                    ("check --from me.example --not-contacted", "has no records"),
+                    ("check --from me.example --not-contacted", "have no records"),
                 ] {
                     let said: String = try await world.run(refused, status: 2).said
                     #expect(said.contains(cause), "\(said)")

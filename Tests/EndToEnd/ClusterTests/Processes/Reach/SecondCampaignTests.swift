@@ -37,6 +37,8 @@ extension RealNodes {
                 let run = try await world.run("check ~/a.csv --only dm,non_dm --json")
                 #expect(run.rows == [])
                 #expect(run.said.contains(#""doubtfulLeftOut":2"#))
+                let said: String = try await world.run("check ~/a.csv --from friend.example --only canWrite").said
+                #expect(said.contains("You can write to 0 of") && said.contains("the file has none"))
                 #expect(try await world.run("check ~/a.csv --only dm,non_dm --id-column did --json").rows.count == 2)
             }
         }
@@ -70,11 +72,11 @@ extension RealNodes {
                 for (text, option, cause) in [
                     ("handle,contactedAt\nme.example,'=C2\n", "--not-contacted", "row 2 has a formula"),
                     ("handle,doNotContact\nme.example,'=C2\n", "--only dm", "row 2 has a formula"),
-                    ("handle,flags\nme.example,refused\n", "--only dm", #"row 2 has the unknown word "refused""#),
-                    ("handle,Messaged\nme.example,yes\n", "--not-contacted", #"if "Messaged" records your contacts"#),
-                    ("handle,lastContacted,contactedAt\nme.example,yes,\n", "--not-contacted", #"if "lastContacted""#),
-                    ("handle,Angeschrieben\nme.example,ja\n", "--not-contacted", "has no column contactedAt"),
-                    ("handle,flags\nme.example,\nme.example (old),doNotContact\n", "--only dm", "row 3 is marked"),
+                    ("handle,doNotContact\nme.example,not yet\n", "--ask dm", "is not yes, no or a date"),
+                    ("handle,Don't DM\nme.example,t\n", "--only dm", #" --only dm --refused 'Don'\''t DM'"#),
+                    ("handle,Messaged\nme.example,yes\n", "--not-contacted", "a.csv --contacted-column none"),
+                    ("handle,Asked,doNotContact\nme.example,ja,x\n", "--not-contacted", "has no column contactedAt"),
+                    ("handle,flags\nme.example,\nme.example (old),doNotContact\n", "--only dm", "nobody in row 3"),
                 ] {
                     try Self.write(text, in: world)
                     #expect(try await world.run("check ~/a.csv \(option)", status: 1).said.contains(cause))

@@ -195,7 +195,7 @@ extension RealNodes {
                 #expect(graph.contains(titles.joined(separator: "; ")))
 
                 try await world.run("dataset export people -o ~/corrected.csv")
-                try await world.run("dataset add ~/corrected.csv --name people --replace --keep-source")
+                try await world.run("dataset add ~/corrected.csv --name people --replace")
                 #expect(try await cells(world.run("dataset export people --json").rows) == first)
 
                 let volunteer = try desk.startVolunteer("trusted", isVouched: true)

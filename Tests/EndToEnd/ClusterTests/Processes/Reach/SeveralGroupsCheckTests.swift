@@ -151,8 +151,7 @@ extension RealNodes {
                 try Self.write(
                     ["handle,did", "\(names[0]),", "former.example,\(ids[1])", "\(names[2]),did:plc:other"],
                     to: "asked.csv", in: world)
-                try Self.write(["Name,Bluesky"], to: "nobody.csv", in: world)
-                let except = "--except ~/asked.csv --except ~/nobody.csv --except \(Self.likes) --json"
+                let except = "--except ~/asked.csv --except \(Self.likes) --json"
                 let (rows, said) = try await world.run("check \(Self.list) \(except)")
                 #expect(rows.map { $0["accountID"] } == Array(others.dropFirst(2)))
                 #expect(try JSON(text: said)["exceptLeftOut"].int == members.count - rows.count)

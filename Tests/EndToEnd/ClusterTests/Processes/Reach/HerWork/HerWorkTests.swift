@@ -13,7 +13,8 @@ extension RealNodes {
                     try await organiser.live(months: 3, stepsPerMonth: 5)
                     let tally: Organiser.Tally = organiser.tally
                     try Seeds.requireActivity(
-                        tally.done > tally.refused && tally.fromFiles >= 1 && tally.fromDatasets >= 3, "\(tally)")
+                        tally.done > tally.refused && tally.fromFiles >= 1 && tally.fromDatasets >= 3
+                            && tally.answered >= 1, "\(tally)")
                 }
             }
         }

@@ -7,7 +7,7 @@ extension Organiser {
     func stepWithFiles() async throws {
         switch draw(from: Array(0..<12)) {
         case 0...3:
-            let name: String = try chance() ? drawTable() : newList()
+            let name: String = try chance() ? drawTable() : newRegister()
             for kind in [.refusal, drawKind(), drawKind()] { try enter(kind, into: name) }
         case 4: try await write(drawOutput(), by: "check \(Self.sender)")
         case 5: try await checkAgain(drawTable())
@@ -30,7 +30,7 @@ extension Organiser {
     }
 
     private func drawKind() -> OwnersEntry.Kind {
-        draw(from: [.refusal, .unknownWord, .contact, .contact, .note(fresh("Asked ")), .reply(fresh("Later "))])
+        draw(from: [.refusal, .refusal, .contact, .contact, .note(fresh("Asked ")), .reply(fresh("Later "))])
     }
 
     func enter(_ kind: OwnersEntry.Kind, into name: String) throws {
@@ -41,13 +41,11 @@ extension Organiser {
             case .refusal:
                 [("doNotContact", "TRUE"), ("Do not contact", "x"), ("do-not-contact", "yes")]
                     + (hasAnswers
-                        ? [("flags", "doNotContact"), ("flags", "doNotContact"), ("why", "doNotContact")] : [])
-            case .unknownWord: hasAnswers ? [("flags", OwnersEntry.unknownWord)] : []
+                        ? [("flags", "doNotContact"), ("flags", OwnersEntry.ownWord), ("why", "doNotContact")] : [])
             case .contact: [("contactedAt", "2020-01-30"), ("Contacted", "yes")]
             case .note(let text): [("note", text)]
             case .reply(let text): [("reply", text)]
             }
-        guard !ways.isEmpty else { return }
         let (heading, text): (String, String) = draw(from: ways)
         let column: String = heading.replacing(" ", with: "")
         let isShared: Bool = ["flags", "why"].contains(heading)
@@ -73,23 +71,19 @@ extension Organiser {
         if try await run("check \(Self.sender) --update ~/\(name)") != nil { lastChanged = name }
     }
 
-    /// Without an output file, only an unknown word may keep her from the list, and nobody may be missing from it.
+    /// Without an output file, she must get the list, and nobody may be missing from it.
     func makeWorkList(of name: String, into output: String? = nil) async throws {
         let source: OwnersTable = try table(name)
         // The option is refused for a table that records no contacts.
         let notContacted: Bool = chance() && !(source.columns("contactedAt") + source.columns("contacted")).isEmpty
         let line: String = "check ~/\(name) \(Self.sender) --only canWrite\(notContacted ? " --not-contacted" : "")"
-        let hasWord: Bool = source.entries.contains { $0.kind == .unknownWord }
         let made: OwnersTable?
         if let output {
             made = try await write(output, by: line)
         } else {
-            made = try await run(line, mayBeRefused: hasWord).map(OwnersTable.init(text:))
+            made = try await run(line, mayBeRefused: false).map(OwnersTable.init(text:))
         }
-        guard let made else {
-            if hasWord, chance() { try replaceUnknownWords(in: name) }
-            return
-        }
+        guard let made else { return }
         if try judge(workList: made, by: knownEntries(in: source), notContacted: notContacted) { tally.fromFiles += 1 }
 
         let people: [String] = source.people
@@ -100,16 +94,6 @@ extension Organiser {
         }
         let missing: Set<String> = Set(free.map { people[$0] }).subtracting(made.people)
         try #require(missing == [], story)
-    }
-
-    /// What the refusal of a work list advises.
-    private func replaceUnknownWords(in name: String) throws {
-        var table: OwnersTable = try self.table(name)
-        table.change("flags") { $0.replacing(OwnersEntry.unknownWord, with: "doNotContact") }
-        try table.save(to: world.path(name))
-        kept[name] = Set(
-            kept[name, default: []].map { $0.kind == .unknownWord ? OwnersEntry($0.person, .refusal) : $0 })
-        note("she replaces the unknown words in \(name)")
     }
 
     /// A second campaign among her followers or in a new list, without the people of two files.
@@ -130,7 +114,7 @@ extension Organiser {
         let output: String = chance() ? "follows.graphml" : drawTable()
         guard try await run("check ~/\(name) --ask dm,followings --graph ~/\(output)") != nil else { return }
         let graph: String = Files.lines(world.path(output)).joined()
-        let hasRecords: Bool = graph.contains("Asked ") || graph.contains("2020-01-30")
+        let hasRecords: Bool = ["Asked ", "Later ", "2020-01-30", "Opted out", "health"].contains { graph.contains($0) }
         try #require(!hasRecords, story)
         guard kept[output] == [] else { return }
         kept[output] = nil

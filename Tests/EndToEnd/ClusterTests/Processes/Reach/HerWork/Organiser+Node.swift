@@ -7,7 +7,7 @@ import Testing
 extension Organiser {
     /// What her node must know.
     struct NodeRecords {
-        /// The contacts, notes and unknown words of each dataset.
+        /// The contacts and notes of each dataset.
         var datasets: [String: Set<OwnersEntry>] = [:]
         var refusals: Set<OwnersEntry> = []
         /// Those whom she has deleted. The node keeps no name of them that it could export.
@@ -16,7 +16,7 @@ extension Organiser {
         /// What a work list of this dataset must respect.
         func entries(for name: String) -> Set<OwnersEntry> {
             refusals.union(datasets[name] ?? []).union(
-                datasets.values.joined().filter { $0.kind == .contact || $0.isRefusal })
+                datasets.values.joined().filter { $0.kind == .contact })
         }
     }
 
@@ -24,7 +24,7 @@ extension Organiser {
         guard !cluster.datasets.isEmpty else { return try await add(newList()) }
         let name: String = draw(from: cluster.datasets.keys.sorted())
         switch draw(from: Array(0..<12)) {
-        case 0, 1: return try await add(chance() ? drawTable() : newList())
+        case 0, 1: return try await add(chance() ? drawTable() : newRegister())
         case 2...5: try await record(in: name)
         case 6, 7: try await export(name, into: drawOutput())
         case 8: try await exportWorkList(of: name)
@@ -45,7 +45,7 @@ extension Organiser {
         let blocked: Set<String> = cluster.erased.intersection(cluster.refusals.map(\.person))
         let entries: Set<OwnersEntry> = knownEntries(in: try table(file)).filter { !blocked.contains($0.person) }
         cluster.refusals.formUnion(entries.filter { $0.kind == .refusal })
-        cluster.datasets[name] = entries.filter { $0.kind == .contact || $0.kind == .unknownWord }
+        cluster.datasets[name] = entries.filter { $0.kind == .contact }
         try await lookAtDatasets()
     }
 
@@ -108,9 +108,7 @@ extension Organiser {
     private func delete(_ name: String) async throws {
         guard try await run("dataset delete \(name)") != nil else { return }
         let entries: Set<OwnersEntry> = cluster.datasets.removeValue(forKey: name) ?? []
-        let lost: Set<OwnersEntry> = entries.filter {
-            $0.isContactOrNote || $0.isRefusal && !cluster.refusals.contains(OwnersEntry($0.person, .refusal))
-        }
+        let lost: Set<OwnersEntry> = entries.filter(\.isContactOrNote)
         try #require(lost == [], story)
     }
 
@@ -145,30 +143,16 @@ extension Organiser {
     private func lookAtDatasets() async throws {
         var tables: [String: OwnersTable] = [:]
         for name in cluster.datasets.keys { tables[name] = try await rows(of: name) }
-        let hasWords: Bool = tables.values.contains { $0.entries.contains { $0.kind == .unknownWord } }
         for (name, all) in tables.sorted(by: { $0.key < $1.key }) {
             let lost: Set<OwnersEntry> = cluster.datasets[name, default: []].subtracting(all.entries)
             try #require(lost == [], "\(name), after\n\(story)")
             let answer: Answer = try await computer.get("datasets/\(name)/view?worklist=true&format=csv")
-            if answer.status == 409, hasWords {
-                if chance() { try await markUnknownWords(in: all, of: name) }
-                continue
-            }
             try #require(answer.status == 200, "\(name): \(answer.text), after\n\(story)")
             let people: Set<String> = Set(all.people)
             let relevant: Set<OwnersEntry> = cluster.entries(for: name).filter { people.contains($0.person) }
             if try judge(workList: OwnersTable(text: answer.text), by: relevant, notContacted: true) {
                 tally.fromDatasets += 1
             }
-        }
-    }
-
-    /// What the refusal of a work list advises.
-    private func markUnknownWords(in table: OwnersTable, of name: String) async throws {
-        for row in table.rows.indices where !table[row, "accountID"].isEmpty {
-            guard let word = table.entries(inRow: row).first(where: { $0.kind == .unknownWord }) else { continue }
-            try await run("dataset note \(name) \(table[row, "accountID"]) --do-not-contact", mayBeRefused: false)
-            cluster.refusals.insert(OwnersEntry(word.person, .refusal))
         }
     }
 }

@@ -11,6 +11,8 @@ import Testing
 final class Organiser {
     struct Tally {
         var done: Int = 0, refused: Int = 0
+        /// How often she has answered the question about her records.
+        var answered: Int = 0
         /// The work lists that have offered some people, and had to leave out a refusal.
         var fromFiles: Int = 0, fromDatasets: Int = 0
     }
@@ -61,7 +63,7 @@ final class Organiser {
             if chance() { try await moveToNewCluster() } else { try await startInAnotherFolder() }
             try lookForLosses()
         }
-        try await add(try newList(of: truth.keys.sorted()))
+        try await add(try newRegister(of: truth.keys.sorted()))
     }
 
     // MARK: Drawing
@@ -90,11 +92,16 @@ final class Organiser {
     /// The steps so far, for a failure.
     var story: Comment { Comment(rawValue: steps.joined(separator: "\n")) }
 
-    /// Returns the command's output, or `nil` if it was refused.
+    /// Returns the command's output, or `nil` if it was refused. If it asks about her records, she names them all.
     @discardableResult
     func run(_ line: String, mayBeRefused: Bool = true) async throws -> String? {
-        let run: CommandRun = try await computer.run(line)
+        var run: CommandRun = try await computer.run(line)
         note(run.status == 0 ? line : "\(line)\n    \(run.status): \(run.errorOutput)")
+        if let command = run.errorOutput.split(separator: "\n").first(where: { $0.hasPrefix("  dmcheck ") }) {
+            run = try await computer.paste(String(command))
+            note("she pastes the first command\n    \(run.status): \(run.errorOutput)")
+            tally.answered += 1
+        }
         // A refusal by the node ends with 1.
         try #require(run.status == 0 || mayBeRefused && [1, 2].contains(run.status), story)
         if run.status == 0 { tally.done += 1 } else { tally.refused += 1 }
@@ -121,6 +128,22 @@ final class Organiser {
         try Files.write(["account,desk"] + lines, to: world.path(name))
         kept[name] = []
         note("she writes \(name)")
+        return name
+    }
+
+    /// Writes such a list with records under her own headings.
+    func newRegister(of people: [String]? = nil) throws -> String {
+        let name: String = try newList(of: people)
+        for _ in 1...3 {
+            let (heading, yes, no, kind) = draw(from: OwnersEntry.ownColumns)
+            var table: OwnersTable = try self.table(name)
+            guard let row = drawRow(of: table), !table.headings.contains(heading) else { continue }
+            table.add(heading) { $0 == row ? yes : no }
+            try table.save(to: world.path(name))
+            kept[name, default: []].insert(OwnersEntry(table.people[row], kind))
+            note("it has \(yes) under \(heading) for \(table.people[row])")
+        }
+        lastChanged = name
         return name
     }
 

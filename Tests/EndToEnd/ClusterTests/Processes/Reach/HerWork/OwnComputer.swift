@@ -21,15 +21,22 @@ final class OwnComputer {
     }
 
     /// The arguments of `env` that run this line. `~/` is the world's folder.
-    private func arguments(for line: String) -> [String] {
+    private func arguments(for line: String) -> [String] { settings + [NodeProcess.program] + world.words(of: line) }
+
+    private var settings: [String] {
         let variables: [String: String] = ["HOME": home, "XDG_DATA_HOME": home + "/share", "BROWSER": "true"]
         return ["-C", folder, "-u", "DMCHECK_DATA", "-u", "DMCHECK_PLAYGROUND"]
-            + world.environment.merging(variables) { $1 }.map { "\($0)=\($1)" } + [NodeProcess.program]
-            + world.words(of: line)
+            + world.environment.merging(variables) { $1 }.map { "\($0)=\($1)" }
     }
 
     func run(_ line: String) async throws -> CommandRun {
         await (try CommandRun.Started(arguments(for: line), of: "env", scratch: home)).ended()
+    }
+
+    /// Pastes a command that dmcheck has printed into a shell.
+    func paste(_ command: String) async throws -> CommandRun {
+        let shell: [String] = ["sh", "-c", #"dmcheck() { "$0" "$@"; }; "# + command, NodeProcess.program]
+        return await (try CommandRun.Started(settings + shell, of: "env", scratch: home)).ended()
     }
 
     /// Starts the node in a folder in which it has not run before.

@@ -2,15 +2,21 @@
 struct OwnersEntry: Hashable {
     enum Kind: Hashable {
         case refusal
-        /// ``unknownWord`` in `flags`. She means a refusal, but dmcheck cannot know that.
-        case unknownWord
         case contact
         case note(String)
         /// A cell in a column that she has added.
         case reply(String)
     }
 
-    static let unknownWord: String = "refused"
+    /// Her own word for a refusal in `flags`.
+    static let ownWord: String = "refused"
+    /// The columns of her registers, of which dmcheck knows no heading, and what they have for a record and for none.
+    static let ownColumns: [(heading: String, yes: String, no: String, kind: Kind)] = [
+        ("Ne pas contacter", "oui", "non", .refusal), ("Don't DM", "t", "f", .refusal),
+        ("unsubscribed_at", "2020-02-03", "N/A", .refusal), ("status", "Opted out", "member", .refusal),
+        ("Opt-out", "by phone", "0.0", .refusal), ("DM sent", "1.0", "0.0", .contact),
+        ("progress", "messaged", "not contacted", .contact),
+    ]
 
     /// The part that all names of an account and its id have in common, such as `p12`.
     let person: String
@@ -22,7 +28,7 @@ struct OwnersEntry: Hashable {
         String(name.trimmingPrefix("did:plc:").prefix { $0 != "-" && $0 != "." })
     }
 
-    var isRefusal: Bool { kind == .refusal || kind == .unknownWord }
+    var isRefusal: Bool { kind == .refusal }
     var isContactOrNote: Bool {
         if case .note = kind { true } else { kind == .contact }
     }
@@ -41,16 +47,17 @@ extension OwnersTable {
 
     private static func kinds(of cell: String, under heading: String) -> [OwnersEntry.Kind] {
         guard !cell.isEmpty else { return [] }
+        if let own = OwnersEntry.ownColumns.first(where: { $0.heading == heading }) {
+            return cell == own.yes ? [own.kind] : []
+        }
         switch heading.replacing("dmcheck_", with: "").lowercased().filter(\.isLetter) {
         case "donotcontact", "markedat": return [.refusal]
         case "contactedat", "contacted": return [.contact]
         case "note": return [.note(cell)]
         case "reply": return [.reply(cell)]
         case "flags", "why":
-            let meanings: [String: OwnersEntry.Kind] = [
-                "doNotContact": .refusal, OwnersEntry.unknownWord: .unknownWord,
-            ]
-            return cell.split(separator: " ").compactMap { meanings[String($0)] }
+            return cell.split(separator: " ").contains { $0 == "doNotContact" || $0 == OwnersEntry.ownWord }
+                ? [.refusal] : []
         default: return []
         }
     }
