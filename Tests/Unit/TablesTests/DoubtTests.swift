@@ -218,7 +218,7 @@ struct DoubtTests {
         let rows = (1...followers).map { "me.example,did:plc:f\($0),f\($0).example\n" }
         let text: String = "screen_name,did,handle\n" + rows.joined()
         let error = await #expect(throws: TableError.self) { try await Table(text) }
-        #expect(error?.remedy?.text.hasSuffix("--column 3") == true)
+        #expect(error?.advisedOptions == "--column 3")
         #expect(try await Table(text, column: "3").accounts.hasPrefix("f1.example:did:plc:f1 f2.example:did:plc:f2"))
         let handedOver: String = "handle,did\na.example,did:plc:a\na.example,did:plc:b\n"
         #expect(try await Table(handedOver).accounts == "a.example:did:plc:a a.example:did:plc:b")
