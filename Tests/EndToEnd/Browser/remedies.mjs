@@ -39,7 +39,7 @@ const browser = openBrowser();
 let tab = await browser.open(`${base}/dashboard/datasets`);
 await signIn(tab, operator);
 await tab.choose("#file", `${folder}/western.csv`);
-await tab.shows("#upload", /line 2 is not valid UTF-8.*choose the encoding below/);
+await tab.shows("#upload", /line 2 is not valid UTF-8.*set the field “Encoding of the file” to/);
 assert.equal(await tab.evaluate("document.querySelector('#encodings').hidden"), false);
 await tab.fill("#encoding", "Windows-1252");
 await tab.shows("#first-rows", /Müller/);
