@@ -72,7 +72,12 @@ extension RealNodes {
                 for row in try Self.table("answers.tsv", of: release) {
                     // Several lines of JSON were recorded as an array.
                     let lines = try await api.operate(.GET, row[0]).text.split(separator: "\n")
-                    let values = try lines.map { try JSON(text: String($0)) }
+                    var values = try lines.map { try JSON(text: String($0)) }
+                    if row[0] == "/v1/export?what=do-not-contact&format=ndjson" {
+                        // Up to 0.11.0, this format lacked the person whose mark has no id.
+                        let last: JSON? = values.popLast()
+                        #expect(last?["account"] == "ewa.example.org" && last?["accountID"] == "")
+                    }
                     let found = values.count == 1 ? values[0] : .array(values)
                     let isWhole = try found.extends(
                         JSON(text: row[1]), mayAddTicks: Self.beforeContacts.contains(release))
