@@ -219,7 +219,7 @@ struct DoubtTests {
         let text: String = "screen_name,did,handle\n" + rows.joined()
         let error = await #expect(throws: TableError.self) { try await Table(text) }
         #expect(error?.advisedOptions == "--column 3")
-        #expect(try await Table(text, column: "3").accounts.hasPrefix("f1.example:did:plc:f1 f2.example:did:plc:f2"))
+        #expect(try await Table(text, column: "3").accounts.hasPrefix("f1.example f2.example"))
         let handedOver: String = "handle,did\na.example,did:plc:a\na.example,did:plc:b\n"
         #expect(try await Table(handedOver).accounts == "a.example:did:plc:a a.example:did:plc:b")
     }

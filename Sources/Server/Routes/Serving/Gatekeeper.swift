@@ -59,7 +59,7 @@ final class Gatekeeper: Sendable {
     /// Matches the route, applies rate limits, checks the query, and authenticates a caller that sends a body.
     func admit(_ exchange: inout Exchange) async throws -> (Route, Call) {
         let request = exchange.request
-        if !exchange.isForwarded, request.isThroughProxy || !exchange.peer.isLoopback, environment.isPlayground {
+        if !exchange.isForwarded, request.isThroughProxy || exchange.peer.way != .direct, environment.isPlayground {
             throw Refusal.forbidden(
                 "This cluster is a playground, which lacks the protections against strangers, so it answers no caller "
                     + "behind a proxy. Found a new cluster without --playground.")

@@ -21,7 +21,7 @@ extension RealNodes {
                 let old: [String] = Files.lines(path)
                 _ = try await world.requests()
                 for (refused, cause) in [
-                    (line, "--update \(path)"), ("check @me.example -o ~/next.xlsx", #"the column "reply""#),
+                    (line, "--update \(path)"), ("check @me.example -o ~/mine.csv", #"the column "reply""#),
                     ("check @me.example --ask followings --graph ~/mine.csv", "it is no graph"),
                     ("check ~/mine.csv --ask followings --graph ~/g.graphml --columns rely", "some of"),
                     ("check --from me.example --except ~/mine.csv ~/next.xlsx", "--except takes one value"),
@@ -33,6 +33,7 @@ extension RealNodes {
                 }
                 #expect(try await world.requests() == [])
                 #expect(Files.lines(path) == old)
+                try await world.run("check @me.example -o ~/next.xlsx")
                 try await world.run(line + " --force")
                 #expect(!Files.lines(path).joined().contains("in May"))
             }
