@@ -28,7 +28,7 @@ struct FlagCell {
                 known.insert(mark)
             } else {
                 otherWords.append(word)
-                if spelt.suffix(3) == ["do", "not", "contact"] { known.insert(.doNotContact) }
+                if spelt[max(0, spelt.count - 3)...] == ["do", "not", "contact"] { known.insert(.doNotContact) }
             }
         }
     }
