@@ -79,6 +79,8 @@ package struct Confirmer {
     /// Whether any trusted client may take a spot check at once. That suits lists: one vouched client could not read those
     /// of a crew in time, and each goes out on its own, so a liar cannot hope that its allies get them all.
     private let sharesSpotChecks: Bool
+    /// Whether it may confirm a vouched client in its own network, which is no ally of anybody. Not in old logs.
+    package var confirmsVouchedNeighbours: Bool = true
 
     package init(
         _ client: ClientID, network: Source?, crew: Crew, settings: ServiceSettings, isInCalmCrowd: Bool,
@@ -106,7 +108,10 @@ package struct Confirmer {
 
     /// Nobody confirms itself, nor with `distinctNetworks` a neighbour whose result counts.
     private func isIndependent(of voters: Voters) -> Bool {
-        let isNeighbour: Bool = voters.all.contains { $0.network == network && !crew.quarantined.contains($0.client) }
+        let isNeighbour: Bool = voters.all.contains {
+            $0.network == network && !crew.quarantined.contains($0.client)
+                && !(confirmsVouchedNeighbours && crew.vouched.contains($0.client))
+        }
         return !voters.include(client) && !(isNeighbour && settings.distinctNetworks)
     }
 

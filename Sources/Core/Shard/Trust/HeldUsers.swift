@@ -154,10 +154,11 @@ struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTas
             $0.waiting > portion || trust.confirmations.voters[$0.first]?.isDisputed == true
         }
         let isCrowded = try doesCrowdMatter && trust.independentClients(in: service) >= TrustLimits.manyIndependent
-        let confirmer = Confirmer(
+        var confirmer = Confirmer(
             order.client, network: order.network, crew: crew, settings: settings,
             isInCalmCrowd: isCrowded && trust.statuses.contested.isEmpty,
             sharesSpotChecks: service.schema == .users && context.version.includes(.safeDefaults))
+        confirmer.confirmsVouchedNeighbours = context.version.includes(.endingWaits)
         let pacing: Pacing? = Pacing(of: service.name, stores: stores)
         var offers: [Offer] = []
         var room = limit

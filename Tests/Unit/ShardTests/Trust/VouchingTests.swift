@@ -182,6 +182,27 @@ struct VouchingTests {
         }
     }
 
+    @Test(
+        "a neighbour confirms a vouched client's unknown that a liar has disputed",
+        arguments: [16, StateVersion.newest])
+    func I30_vouchedNeighbour(version: UInt32) throws {
+        let campaign = try Campaign(shards: 1, stateVersion: version)
+        var crew = try campaign.volunteers(1...3)
+        for index in crew.indices { crew[index].source = try #require(Source("198.51.100.1")) }
+        let (root, neighbour, liar) = (crew[0], crew[1], crew[2])
+        try campaign.add(100)
+        try vouch(root, in: campaign)
+        try campaign.finish([neighbour, root])
+        try #require(try campaign.isTrusted(neighbour))
+
+        try campaign.add(10)
+        try campaign.work(liar, saying: .nonDM)
+        while try !campaign.work(root, saying: .unknown).isEmpty {}
+        try campaign.order(.quarantine(liar.id, reason: "lies"), about: liar)
+        while try [neighbour, root].count(where: { try !campaign.work($0, saying: .unknown).isEmpty }) > 0 {}
+        #expect(try (campaign.shards.counts().done == 110) == (version > 16))
+    }
+
     @Test("a vouched client's unknown waits no longer because a newcomer agrees, but a dispute still waits")
     func agreedUnknown() throws {
         #expect(try doneAfterVouchedUnknown(newcomerSays: .unknown) == [10, 10])
