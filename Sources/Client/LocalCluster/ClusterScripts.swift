@@ -30,8 +30,8 @@ package struct ClusterScripts {
         }
     }
 
-    /// Makes a playground. Returns the line that tells how to reach it.
-    package mutating func up(count: Int) throws -> String {
+    /// Makes a cluster. Returns the line that tells how to reach it.
+    package mutating func up(count: Int, isPlayground: Bool = true) throws -> String {
         let nodes = (1...count).map(cluster.node)
         let (founder, others) = (nodes[0], Array(nodes.dropFirst()))
         guard cluster.nodes.isEmpty else { throw LocalFailure("\(path) holds a cluster; \(wipeHint)") }
@@ -48,7 +48,7 @@ package struct ClusterScripts {
             note("the folder \(path) is kept for inspection; \(wipeHint)")
         }
         // A variable, because `DMCHECK_BIN` may name a release that lacks the option.
-        try launch(founder, through: ["env", "DMCHECK_PLAYGROUND=true"])
+        try launch(founder, through: ["env", "DMCHECK_PLAYGROUND=\(isPlayground)"])
         try waitUntilReady(founder)
         try cluster.copyAuthority(of: founder)
         // The scripts need their own operator, because the founder's is revoked when that node is removed.

@@ -16,13 +16,23 @@ struct LeaseAuditTests {
         #expect(audit.leasedAgain == 1)
     }
 
+    @Test("a spot check is a fault only if it is leased before the first result")
+    func spotChecks() {
+        var audit: LeaseAudit = LeaseAudit(allowsRechecks: true)
+        audit.add("repeated", history: ["leased", "reported", "awaitsConfirmation", "leased", "reported"])
+        audit.add("early", history: ["leased", "leased", "reported", "reported"])
+        #expect(audit.leasedTwice == ["early"])
+    }
+
     @Test("counting is proof only if the leases and their results match exactly")
     func counting() {
         let reported: [String: [String]] = ["a": ["ann", "bo"], "b": ["cy"]]
-        #expect(LeaseAudit.isEachLeasedOnce(sizes: ["a": 2, "b": 1], reported: reported))
-        #expect(!LeaseAudit.isEachLeasedOnce(sizes: ["a": 2, "b": 2], reported: reported))
-        #expect(!LeaseAudit.isEachLeasedOnce(sizes: ["a": 2, "b": 1, "lost": 1], reported: reported))
-        #expect(!LeaseAudit.isEachLeasedOnce(sizes: ["a": 3], reported: reported))
-        #expect(!LeaseAudit.isEachLeasedOnce(sizes: ["a": 1, "b": 1], reported: ["a": ["ann"], "b": ["ann"]]))
+        let all: Set<String> = ["ann", "bo", "cy"]
+        #expect(LeaseAudit.suspects(sizes: ["a": 2, "b": 1], reported: reported) == [])
+        #expect(LeaseAudit.suspects(sizes: ["a": 2, "b": 2], reported: reported) == all)
+        #expect(LeaseAudit.suspects(sizes: ["a": 2, "b": 1, "lost": 1], reported: reported) == all)
+        #expect(LeaseAudit.suspects(sizes: ["a": 3], reported: reported) == all)
+        #expect(
+            LeaseAudit.suspects(sizes: ["a": 2, "b": 1], reported: ["a": ["ann", "bo"], "b": ["ann"]]) == ["ann"])
     }
 }

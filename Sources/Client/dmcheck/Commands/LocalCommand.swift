@@ -55,7 +55,7 @@ struct LocalCommand: AsyncParsableCommand {
             case .kill: script { for node in nodes { try $0.kill(node, with: killSignal) } }
             case .demonstrate:
                 await Demonstration(cluster: cluster, options: demonstration).run {
-                    script(.up) { _ = try $0.up(count: Int(count)) }
+                    script(.up) { _ = try $0.up(count: Int(count), isPlayground: !demonstration.liar) }
                 }
             case .freeBasePort: script { _ in Terminal.output("\(try Ports.freeBase(for: Int(count)))") }
             case .pids: script { _ in for pid in cluster.nodes.compactMap(\.pid) { Terminal.output("\(pid)") } }

@@ -18,6 +18,7 @@ struct Demonstration {
         @Option var volunteers = 1
         @Option var speed = "1"
         @Flag var kill: Bool = false
+        @Flag var liar: Bool = false
     }
 
     let cluster: ClusterFolder
@@ -30,6 +31,7 @@ struct Demonstration {
     /// The demo checker answers for both platforms.
     private var services: [String] { (isLive ? [.bluesky] : Platform.allCases).map { question.service(on: $0).text } }
     private static let dataset: String = "run"
+    private static let demoChecker: String = "builtin:demo"
     private var answerTable: String { "\(cluster.path)/answers.csv" }
     /// The run fails after this time without progress. A live run may wait for a whole window of Bluesky's rate limit.
     /// After a kill, a lease whose answer was lost may have to expire.
@@ -37,7 +39,9 @@ struct Demonstration {
     /// The stream for progress and paths, which differ between runs. For a graph, standard output gets only the
     /// outcome.
     private var commentary: Int32 { isGraph ? STDERR_FILENO : STDOUT_FILENO }
-    private var volunteersFolder: String { "\(cluster.path)/volunteers" }
+    private var volunteersFolder: String { DemoCrew.folder(in: cluster) }
+    /// Whether the run ends with a check of the guarantees.
+    private var isAudited: Bool { options.kill || options.liar }
     /// The console's first page would ask for a sign-in.
     private var clusterPage: String { "\(cluster.node(1).base)/dashboard/cluster" }
 
@@ -96,11 +100,11 @@ struct Demonstration {
         let counts = try await check(client)
 
         if isLive { try await showVerdicts(client) }
-        if !options.kill { try showOutcome(imported, counts) }
+        if !isAudited { try showOutcome(imported, counts) }
         if isGraph { try await showGraph(client) }
         let table = CheckClient.Call.exportDataset(Self.dataset, format: "csv", only: nil, changedSince: nil)
         try await OutputFile(answerTable).write { try await client.save(table, with: $0) }
-        if options.kill { try await showAudit(counts, client) } else { try showWhereToLook() }
+        if isAudited { try await showAudit(counts, client) } else { try showWhereToLook() }
     }
 
     /// A dataset's lists discover nobody. Marking its accounts by name makes them the start of a crawl.
@@ -136,12 +140,17 @@ struct Demonstration {
         guard !busy.isEmpty else { throw LocalFailure("the file has no account on Bluesky; run it without --live") }
         let (marked, count) = (waiting.unfinished, max(options.volunteers, busy.count))
         Terminal.printError("\(count == 1 ? "1 volunteer checks" : "\(count) volunteers check") \(marked) users")
-        try FileManager.default.createDirectory(atPath: volunteersFolder, withIntermediateDirectories: true)
-        var volunteers: [ChildProcess] = []
-        defer { ChildProcess.stop(volunteers) }
-        for index in 0..<count { volunteers.append(try startVolunteer(index, for: busy[index % busy.count])) }
-
+        var crew = try DemoCrew(on: cluster, speed: options.speed)
+        defer { crew.stop() }
         let began = ContinuousClock.now
+        let invite: String? = options.liar ? try await catchLiar(in: &crew, for: busy, client) : nil
+        // Beside a liar, the vouched volunteer is at work already.
+        for index in (options.liar ? 2 : 0)..<max(count, options.liar ? busy.count + 2 : 0) {
+            try crew.start(
+                "v\(index + 1)", for: busy[index % busy.count], checker: isLive ? "bluesky" : Self.demoChecker,
+                invite: invite)
+        }
+
         var (moved, nextLine) = ((finished: -1, second: 0), 0)
         var isKillPending: Bool = options.kill
         while true {
@@ -152,8 +161,8 @@ struct Demonstration {
             if finished != moved.finished { moved = (finished, second) }
             let line = Self.progress(counts, of: total, after: second)
             let isKillDue: Bool = isKillPending && 3 * finished >= total
-            // With a kill, the output must fit a screen however long the job takes.
-            let isLineDue: Bool = options.kill ? isKillDue : second >= nextLine
+            // With a kill or a liar, the output must fit a screen however long the job takes.
+            let isLineDue: Bool = isAudited ? isKillDue : second >= nextLine
             if Terminal.canRewriteLines(of: commentary) {
                 Terminal.progress(line, on: commentary)
             } else if isLineDue || finished == total {
@@ -173,8 +182,8 @@ struct Demonstration {
                 if Terminal.canRewriteLines(of: commentary) { try say("", to: commentary) }
                 return counts
             }
-            guard volunteers.contains(where: \.isRunning) else {
-                for line in (0..<count).flatMap({ Files.lines(log(of: $0)).suffix(3) }) { Terminal.printError(line) }
+            guard crew.isRunning else {
+                for line in crew.lastLines { Terminal.printError(line) }
                 throw LocalFailure("every volunteer has ended; their logs are in \(volunteersFolder)")
             }
             guard second - moved.second < stalledSeconds else {
@@ -185,18 +194,24 @@ struct Demonstration {
         }
     }
 
-    private func log(of volunteer: Int) -> String { "\(volunteersFolder)/v\(volunteer + 1).log" }
-
-    /// Each volunteer gets all URLs, starting with a different one.
-    private func startVolunteer(_ index: Int, for service: String) throws -> ChildProcess {
-        let members = cluster.members
-        let urls = members.indices.flatMap { ["--url", members[(index + $0) % members.count].base] }
-        let settings = [
-            "--ca", cluster.authority, "--profile", "\(volunteersFolder)/v\(index + 1).json",
-            "--checker", isLive ? "bluesky" : "builtin:demo", "--service", service, "--speed", options.speed,
-        ]
-        return try ChildProcess(
-            [NodeProcess.program, "work"] + urls + settings, output: .file(log(of: index)), detached: true)
+    /// Lets a vouched volunteer and a liar work alone, until the liar's work is taken back. So the list lasts for that on any
+    /// machine. Returns the invite for the others.
+    private func catchLiar(in crew: inout DemoCrew, for services: [String], _ client: ClusterClient) async throws
+        -> String
+    {
+        let hour: Int = 3600
+        let vouching: Invite = try await client.send(
+            .createVouchingInvite(uses: services.count, expiresInSeconds: hour))
+        let invite: Invite = try await client.send(.createInvite(uses: options.volunteers + 2, expiresInSeconds: hour))
+        for (index, service) in services.enumerated() {
+            try crew.start("vouched\(index + 1)", for: service, checker: Self.demoChecker, invite: vouching.invite)
+        }
+        let liar = Liar(client: client) { try say($0, to: commentary) }
+        try crew.start(Liar.name, for: services[0], checker: Self.demoChecker, invite: invite.invite)
+        try await liar.waitUntilTrusted()
+        try crew.start(Liar.name, for: services[0], checker: Liar.checker)
+        try await liar.waitUntilCaught()
+        return invite.invite
     }
 
     private static func progress(_ counts: Counts, of total: Int, after seconds: Int) -> String {
@@ -220,25 +235,40 @@ struct Demonstration {
         try show("Outcome", rows + [("failed", counts.failed)])
     }
 
-    /// Fails unless the job has come through the kill unharmed.
+    /// Fails unless the job has come through the kill and the lies unharmed.
     private func showAudit(_ counts: Counts, _ client: ClusterClient) async throws {
         let dataset: Dataset = try await client.send(.dataset(Self.dataset))
-        let audit: LeaseAudit = try await LeaseAudit(askingWith: client)
+        let audit: LeaseAudit = try await LeaseAudit(askingWith: client, allowsRechecks: options.liar)
         var rows: [(String, String)] = [
             ("answered", "\(dataset.done) of \(dataset.accounts) accounts"),
             ("leased twice", "\(audit.leasedTwice.count) of \(audit.users) accounts"),
         ]
-        if audit.leasedAgain > 0 {
+        if audit.leasedAgain > 0, !options.liar {
             rows.append(("handed out again", "\(audit.leasedAgain), after their lease had ended"))
         }
+        let wrong: Int = options.liar ? try await wrongVerdicts(among: audit.answered, client) : 0
+        if options.liar { rows.append(("wrong verdicts", "\(wrong) of \(audit.answered.count)")) }
         rows += [("made-up verdicts", Wording.tally(counts.byVerdict)), ("the answer table", answerTable)]
         try show("Outcome", rows, width: 18)
         guard dataset.done == dataset.accounts, audit.users >= dataset.accounts else {
             throw LocalFailure("not every account has a stored result; the logs are \(cluster.path)/n*/log")
         }
+        guard Double(wrong) <= Liar.toleratedShare * Double(audit.answered.count) else {
+            throw LocalFailure("too many verdicts are wrong; the logs are \(cluster.path)/n*/log")
+        }
         if let name = audit.leasedTwice.first {
             throw LocalFailure("\(name) was leased twice; the logs are \(cluster.path)/n*/log")
         }
+    }
+
+    /// Compares the stored verdicts with the demo checker's. The export lacks the users that have only an id.
+    private func wrongVerdicts(among names: Set<String>, _ client: ClusterClient) async throws -> Int {
+        var verdicts: [String: String] = [:]
+        for user: ExportedUser in try await rows(of: .users, client) { verdicts[user.screenName] = user.verdict }
+        for name in names where verdicts[name] == nil {
+            verdicts[name] = try await client.send(.user(name)).verdicts.map(\.base).last { $0.validTo == nil }?.verdict
+        }
+        return names.count { verdicts[$0] != DemoChecker.verdict(of: $0).rawValue }
     }
 
     /// Shows the verdicts of the first 30 accounts by name.
