@@ -14,7 +14,8 @@ package struct TableLayout: Sendable {
     package var shape = FileShape()
     var chosen: SharedPlan?
     /// The places that the owner has named, and the other sheets that may be such places.
-    var records: RecordPlaces = RecordPlaces(), sheetLists: [SheetList] = []
+    package var records: RecordPlaces = RecordPlaces()
+    var sheetLists: [SheetList] = []
 
     package init(headings: [String], accountColumn: Int) {
         self.headings = headings

@@ -246,4 +246,31 @@ struct RecordColumnsTests {
         doubt.count(.nobody, times: nobody)
         #expect(doubt.isRaised == isRaised)
     }
+
+    @Test("in a column of ticks and other text, any choice of the places that are asked about reads the file")
+    func mixedColumn() async throws {
+        let text: String = "handle,Unsub\na.example,x\nb.example,not yet\nc.example,\n"
+        #expect(try await Self.question(text).places.refused == ["Unsub=x", "Unsub=not yet"])
+        let chosen = try await Self.survey(text, refused: "Unsub=x")
+        #expect(chosen.marks == [true, false, false] && chosen.survey.refusal() == nil)
+    }
+
+    @Test("a sentence does not hide the value beside it")
+    func valueBesideSentence() async throws {
+        let text: String = "handle,status\na.example,\"unsubscribed, came to the spring meeting in Lyon\"\nb.example,\n"
+        #expect(try await Self.question(text).marks == [true, false])
+    }
+
+    @Test("a mistyped value, or a column that is new since the places were named, refuses the file")
+    func overlooked() async throws {
+        let text: String = "handle,status,Do not DM\na.example,unsubscribed,\nb.example,member,x\n"
+        let mistyped: TableError? = try await Self.survey(text, refused: "status=unsubscibed").survey.refusal()
+        #expect(mistyped?.cause.contains("selects no row") == true)
+        var places = RecordPlaces(refused: ["status=unsubscribed"])
+        for (earlier, isRefused) in [(["handle", "status"], true), (["handle", "status", "Do not DM"], false)] {
+            places.earlierHeadings = earlier
+            let refusal: TableError? = try await Self.survey(Array(text.utf8), places).survey.refusal()
+            #expect((refusal?.cause.contains("the new column") == true) == isRefused)
+        }
+    }
 }

@@ -150,7 +150,7 @@ struct CheckInput: Sendable {
             + inputs.dropFirst().map { $0.survey.refusal() }
         guard let refusal = refusals.compactMap(\.self).first else { return }
         var failure = CommandFailure(source.name, refusal)
-        failure.needsContacts = lacksContacts && mayHaveContacts
+        failure.needsContacts = lacksContacts
         throw failure
     }
 

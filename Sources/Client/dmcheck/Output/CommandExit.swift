@@ -52,8 +52,8 @@ package struct CommandExit: Hashable, Sendable {
             let others: [String] = arguments.filter { !needsContacts || $0 != "--not-contacted" }
             message += """
                 .
-                If all these places are such records, run:
-                  \(Self.command(Array(arguments), naming: question))
+                If these places are such records, run this, without any that is none:
+                  \(Self.command(question.contacted.isEmpty ? others : Array(arguments), naming: question))
                 If none is, run:
                   \(Self.command(others, naming: none))
                 """

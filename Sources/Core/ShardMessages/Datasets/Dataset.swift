@@ -52,9 +52,11 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
     package var refusedPlaces: [String] = [], contactedPlaces: [String] = []
     /// The encoding that was named for its file; empty if none was. From state version 17 on.
     package var encoding: String = ""
+    /// Whether its file seemed to have records, about which nobody was asked because it did not ask `dm`.
+    package var hasUnaskedRecords: Bool = false
 
     package var stateVersion: UInt32 {
-        refusedPlaces.isEmpty && contactedPlaces.isEmpty && encoding.isEmpty
+        refusedPlaces.isEmpty && contactedPlaces.isEmpty && encoding.isEmpty && !hasUnaskedRecords
             ? StateVersion.datasets : StateVersion.namedRecords
     }
     package var hasDetails: Bool { terms?.hasDetails == true }
@@ -86,6 +88,7 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
         record.refusedPlaces = try coder.rows(15, \.refusedPlaces)
         record.contactedPlaces = try coder.rows(16, \.contactedPlaces)
         record.encoding = try coder.field(17, \.encoding)
+        record.hasUnaskedRecords = try coder.field(18, \.hasUnaskedRecords)
         return record
     }
 }

@@ -6,8 +6,10 @@ package struct RecordPlaces: Hashable, Sendable {
     static let everywhere: String = "all", sheetPrefix: String = "sheet:", anyText: String = "*"
 
     package var refused: [String], contacted: [String]
-    /// Whether `refused` was named for the file that this one replaces.
-    package var isRemembered: Bool = false
+    /// Those of the file that this one replaces, if `refused` was named for that.
+    package var earlierHeadings: [String]?
+    /// Whether a work list would first ask about further places.
+    package var areUnasked: Bool = false
 
     package init(refused: [String] = [], contacted: [String] = []) {
         self.refused = refused
@@ -100,7 +102,7 @@ package struct RecordColumns: Sendable {
         (ofRefusals, missing.refused) = places(marks, layout.records.refused, layout.placeOfRefusals(named:))
         (ofContacts, missing.contacted) = places(contacts, layout.records.contacted, layout.placeInColumns(named:))
         // A dataset's export has no other sheet, but it has the marks that came from there.
-        if layout.records.isRemembered, !layout.shape.added.isEmpty, layout.notes.otherSheets.isEmpty {
+        if layout.records.earlierHeadings != nil, !layout.shape.added.isEmpty, layout.notes.otherSheets.isEmpty {
             missing.refused.removeAll { $0.hasPrefix(RecordPlaces.sheetPrefix) }
         }
         self.missing = missing

@@ -11,7 +11,7 @@ enum RecordGuess: Hashable, Sendable {
             "donot", "dont.", "nodm", "nomessage", "nocontact", "optout", "optedout", "unsub", "dnc.", "refus",
             "blocklist", "nepascontacter", "nichtkontaktieren",
         ].map { (Array($0.utf8), .refusal) } + ["contacted", "messaged", "dmsent"].map { (Array($0.utf8), .contact) }
-    /// A longer cell is a sentence, and no value.
+    /// A longer text is a sentence, and no value.
     private static let (mostWords, mostBytes): (Int, Int) = (5, 200)
 
     init?(heading text: String) {
@@ -29,8 +29,7 @@ enum RecordGuess: Hashable, Sendable {
     static func values(in cell: String) -> [(value: String, guess: RecordGuess)] {
         guard cell.utf8.count <= mostBytes, RecordGuess(heading: cell) != nil, !FlagCell(cell).otherWords.isEmpty
         else { return [] }
-        let values: [String] = cell.listedValues.map(\.typable)
-        guard values.allSatisfy({ $0.split(separator: " ").count <= mostWords }) else { return [] }
+        let values: [String] = cell.listedValues.map(\.typable).filter { $0.split(separator: " ").count <= mostWords }
         return values.filter { $0.contains(" ") || !$0.dropLast().contains(where: "@./".contains) }
             .compactMap { value in RecordGuess(heading: value).map { (value, $0) } }
     }
@@ -83,6 +82,7 @@ struct SheetList: Sendable {
                     list.accounts.formUnion($0.names)
                 }
                 list.accounts.formUnion((search.mentions + search.strays.filter(\.isLikely)).map(\.name))
+                if !list.accounts.isEmpty { list.fault = search.skipped.first.map { "there is no account in \($0)" } }
             } catch let error as TableError where !error.isLocal {
                 // A sheet without any account matters only if she has named it.
                 if !error.isAboutEmptyTable, !guesses || !list.accounts.isEmpty { list.fault = error.cause }

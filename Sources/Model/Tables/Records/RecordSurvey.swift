@@ -36,6 +36,9 @@ package struct RecordSurvey: Sendable {
     private var suspects: [Suspect] = []
     /// The suspect headings that have only records below them, so that `=*` selects the right rows.
     private var isAllRecords: [String: Bool] = [:]
+    /// The rows with each of the first ticks under a suspect heading.
+    private var ticked: [String: [String: Int]] = [:]
+    private var overlooked: OverlookedRefusals = OverlookedRefusals()
     /// The headings that have more suspect values than are kept.
     private var crowded: Set<String> = []
     /// The first values of each column of ticks, and the columns that have another text among them.
@@ -53,6 +56,7 @@ package struct RecordSurvey: Sendable {
         let records = RecordColumns(of: layout)
         let deciding: [(places: [RecordColumns.Place], guess: RecordGuess)] =
             [(records.ofRefusals, .refusal)] + (use == .answers ? [] : [(records.ofContacts, .contact)])
+        if use == .workList { overlooked.add(rows, of: layout, by: records) }
         var ticks: [Int: RecordGuess] = [:]
         for (places, guess) in deciding {
             // Once she has said which text counts in a column, the others do not.
@@ -159,6 +163,9 @@ package struct RecordSurvey: Sendable {
             // The result of a formula without a saved value may be a tick.
             let (name, tick): (String, Tick) = (heading, text.hasPrefix("=") ? .someDay : Tick(text))
             isAllRecords[name] = isAllRecords[name] != false && tick != .no
+            if tick.isYes, ticked[name]?.count ?? 0 <= Self.fewValues {
+                ticked[name, default: [:]][text.typable, default: 0] += 1
+            }
             if tick != .no {
                 found.append(Suspect(guess: guess, heading: name, value: tick.isYes ? nil : text.typable))
             }
@@ -186,12 +193,19 @@ package struct RecordSurvey: Sendable {
         return RecordPlaces(refused: names(.refusal), contacted: names(.contact))
     }
 
+    /// Whether there is such a place, or another sheet that may be one.
+    package var hasQuestion: Bool {
+        let sheets: [String] = layout.notes.otherSheets + [layout.notes.sheet].compactMap(\.self)
+        return !question.isEmpty || !overlooked.faults(beside: []).isEmpty
+            || asks(about: .refusal) && sheets.contains { RecordGuess(heading: $0) == .refusal }
+    }
+
     private var askedAbout: [Suspect] {
         var asked: [Suspect] = []
         for suspect in suspects {
             let column: [Suspect] = suspects.filter { $0.heading == suspect.heading }
             if column.count <= Self.fewValues || isAllRecords[suspect.heading] != true {
-                asked.append(suspect)
+                asked += column.count > 1 && suspect.value == nil ? byValue(suspect) : [suspect]
             } else if !asked.contains(where: { $0.heading == suspect.heading }) {
                 let rows: Int = column.map(\.rows).reduce(0, +)
                 asked.append(
@@ -203,6 +217,14 @@ package struct RecordSurvey: Sendable {
             Suspect(guess: .refusal, heading: RecordPlaces.sheetPrefix + $0.name.typable, value: nil)
         }
         return asked + unread.filter { sheet in asks(about: .refusal) && !asked.contains { $0.name == sheet.name } }
+    }
+
+    /// Beside other text, each tick is named as a value. Then she can leave out any place, and the others still read the file.
+    private func byValue(_ ticks: Suspect) -> [Suspect] {
+        guard let values = ticked[ticks.heading], values.count <= Self.fewValues else { return [ticks] }
+        return values.sorted { $0.key < $1.key }.map {
+            Suspect(guess: ticks.guess, heading: ticks.heading, value: $0, rows: $1)
+        }
     }
 
     private var faultySheets: [SheetList] {
@@ -244,6 +266,7 @@ package struct RecordSurvey: Sendable {
             faults.append(
                 ("the sheet \(TableError.quoted(sheet.name)) cannot be read whole: \(sheet.fault ?? "")", "refused"))
         }
+        faults += overlooked.faults(beside: layout.records.refused).map { ($0, "refused") }
         guard unreadableCount > 0 else { return faults }
         let rows: [String] = unreadable.sorted { $0.key < $1.key }.map {
             "row \($0.key) \(TableError.quoted($0.value))"

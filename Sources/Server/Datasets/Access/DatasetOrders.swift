@@ -51,6 +51,12 @@ extension DatasetAccess {
         -> DatasetStep
     {
         var record: DatasetRecord = try await record(named: name)
+        guard !record.hasUnaskedRecords || !change.questions.contains(.dm) else {
+            throw Refusal.conflict(
+                "its file may record refusals or contacts, which a work list must not miss; add the file again with "
+                    + "\"--name \(name) --replace --ask \(([.dm] + record.questions).map { "\($0)" }.joined(separator: ","))\", which asks about them"
+            )
+        }
         let order = AwaitedOrders.Order(dataset: record.id, change: change, ageSeconds: ageSeconds)
         let awaited: AwaitedOrders = environment.awaitedOrders
         let isRepeat: Bool = awaited.versions.withLock { $0[order] }.map { $0 == record.terms?.version } ?? false

@@ -53,10 +53,13 @@ package struct DatasetUpload: Sendable {
                 let inherited: WaitingContacts? = try await WaitingContacts(of: replaced, with: access)
                 var campaign = EarlierCampaign()
                 var survey = RecordSurvey(for: choices.recordUse)
+                // `dataset set` may yet make a work list of it.
+                var later: RecordSurvey? = choices.recordUse == .workList ? nil : RecordSurvey(for: .workList)
                 var layout: TableLayout = try await TableReader.read(file, options) { layout, rows in
                     hasAccount = hasAccount || rows.contains { $0.user != nil }
                     campaign.add(rows)
                     survey.add(rows, of: layout)
+                    later?.add(rows, of: layout)
                     contacts =
                         try contacts
                         ?? ContactImport(
@@ -66,6 +69,7 @@ package struct DatasetUpload: Sendable {
                 }
                 guard hasAccount else { throw TableError.noAccount(in: layout) }
                 if let refusal = survey.refusal() { throw refusal }
+                layout.records.areUnasked = later?.hasQuestion == true
                 if choices.recordUse == .workList { layout.notes.hints.append("refusals: \(survey.sourcesOfRefusals)") }
                 try inherited?.requireAllPassedOn()
                 while let rows = try contacts?.release() { try await take(rows) }
@@ -83,7 +87,9 @@ package struct DatasetUpload: Sendable {
         let keepsSenders: Bool = settings.senders == nil && old?.hasSenders == true
         all.recordUse = settings.questions.contains(.dm) || keepsSenders ? .workList : .records
         guard let old else { return all }
-        if all.records.refused.isEmpty { (all.records.refused, all.records.isRemembered) = (old.refusedPlaces, true) }
+        if all.records.refused.isEmpty {
+            (all.records.refused, all.records.earlierHeadings) = (old.refusedPlaces, old.headings)
+        }
         if all.records.contacted.isEmpty { all.records.contacted = old.contactedPlaces }
         all.earlierEncoding = old.encoding.isEmpty ? nil : old.encoding
         return all
@@ -155,6 +161,7 @@ package struct DatasetUpload: Sendable {
             if access.environment.registry()?.stateVersion ?? 0 >= StateVersion.namedRecords {
                 let named: ReadingChoices = choices(replacing: old)
                 (record.refusedPlaces, record.contactedPlaces) = (named.records.refused, named.records.contacted)
+                record.hasUnaskedRecords = layout.records.areUnasked
                 record.encoding = named.encoding ?? named.earlierEncoding ?? ""
             }
             terms.group?.filedTitles = titles

@@ -110,6 +110,7 @@ struct WorkListTests {
             #expect(question.status == 422 && question.json["possibleContacts"] == ["Messaged"])
             #expect(question.json["possibleRefusals"] == ["Refusé", "status=unsubscribed"])
             #expect(try await upload("graph?ask=followings", Array(text.utf8)).status == 201)
+            #expect(try await api.operate(.PATCH, "/v1/datasets/graph", ["ask": "dm"]).status == 409)
 
             let answer = "refused=Refus%C3%A9&refused=status%3Dunsubscribed&contactedColumn=Messaged"
             #expect(try await upload("club?encoding=Windows-1252&\(answer)", western).status == 201)

@@ -73,9 +73,10 @@ export class RecordChooser {
     this.#draw();
   }
 
-  /** "Nobody" excludes the others. @param {string} place @param {boolean} isChosen @returns {void} */
+  /** "Nobody" and "Everybody" exclude the others. @param {string} place @param {boolean} isChosen @returns {void} */
   #choose(place, isChosen) {
-    for (const other of this.#places.keys()) if (isChosen && (place === "none" || other === "none")) this.#places.set(other, false);
+    const isSole = (/** @type {string} */ name) => name === "none" || name === "all";
+    for (const other of this.#places.keys()) if (isChosen && (isSole(place) || isSole(other))) this.#places.set(other, false);
     this.#places.set(place, isChosen);
   }
 

@@ -71,7 +71,7 @@ function inWordsOfForm(message) {
   const options = /--(column|id-column|sheet|header-row|encoding|refused|contacted-column)\b/.source;
   const field = (/** @type {string} */ id) => `the field “${document.querySelector(`label[for="${id}"]`)?.textContent}”`;
   return message
-    .replace(/ \(over HTTP: \w+=\)| HEADING or --[\w-]+ NUMBER/g, "")
+    .replace(/ \(over HTTP: [^)]*\)| HEADING or --[\w-]+ NUMBER/g, "")
     .replace(/name those that count with (--[\w-]+) .*?=\*"/g, "choose those that count, or anything, in $1")
     .replace(new RegExp(`, use: ${options}`), (_, id) => `, set ${field(id)} to`)
     .replace(new RegExp(`leave ${options} out`), (_, id) => `empty ${field(id)}`)
@@ -101,10 +101,10 @@ class UploadForm {
   }
 
   /** @param {string} column @returns {URLSearchParams} */
-  #options(column) {
+  #options(column, idColumn = this.#ids.value) {
     const sheet = this.#sheet.value || input("sheet-name").value.trim();
     const headerRow = input("header-row").value.trim();
-    const choices = { column, sheet, headerRow, idColumn: this.#ids.value, encoding: this.#encoding.value };
+    const choices = { column, sheet, headerRow, idColumn, encoding: this.#encoding.value };
     const records = { refused: this.#refused.value, contactedColumn: this.#contacted.value };
     return new URLSearchParams(Object.entries({ ...choices, ...records }).filter(([, value]) => value));
   }
@@ -215,8 +215,8 @@ class UploadForm {
     if (!file) return;
     this.#say("Reading…");
     const body = await beginning(file);
-    const read = (/** @type {string} */ chosen) =>
-      call("POST", `/v1/dataset-previews?${queryText(this.#options(chosen))}`, { body, signal });
+    const read = (/** @type {string} */ chosen, idColumn = this.#ids.value) =>
+      call("POST", `/v1/dataset-previews?${queryText(this.#options(chosen, idColumn))}`, { body, signal });
     try {
       this.#show(await read(column), true, file.size / body.size);
     } catch (error) {
@@ -230,7 +230,7 @@ class UploadForm {
         return this.preview(column);
       }
       // A file whose column is unclear can be read with any column.
-      const unclear = error.status === 422 ? await read("1").catch(() => null) : null;
+      const unclear = error.status === 422 ? await read("1", "none").catch(() => null) : null;
       if (signal.aborted) return;
       if (unclear) this.#show(unclear, false, 1);
       if (!unclear || column) this.#sayRefusal(error);
