@@ -47,6 +47,8 @@ struct ManualCommandTests {
             try await reader.next("dataset export", prints: "user1.example,,,dm,")
             let rows: [[String: String]] = (1...1000).map { ["handle": "user\($0).example", "flags": "demo"] }
             try reader.expect("answers.csv", has: rows)
+            try await reader.next("--name eve", prints: "dm, since")
+            try await reader.next("client revert eve", prints: "protected, since")
 
             try reader.turn(to: "Monitoring.md")
             try await reader.next("dmcheck stats", prints: "statements per user")
