@@ -7,6 +7,7 @@ import LocalCluster
 
 import enum Values.Platform
 import enum Values.Question
+import struct Values.ScreenName
 
 /// The work of `Scripts/run` on a new local cluster: adds a file as a dataset, has volunteers check it, shows the
 /// outcome and writes the answer table.
@@ -268,7 +269,10 @@ struct Demonstration {
         for name in names where verdicts[name] == nil {
             verdicts[name] = try await client.send(.user(name)).verdicts.map(\.base).last { $0.validTo == nil }?.verdict
         }
-        return names.count { verdicts[$0] != DemoChecker.verdict(of: $0).rawValue }
+        return names.count { key in
+            let leased: String = ScreenName(key)?.withoutVariant.folded ?? key
+            return verdicts[key] != DemoChecker.verdict(of: leased).rawValue
+        }
     }
 
     /// Shows the verdicts of the first 30 accounts by name.
