@@ -54,8 +54,11 @@ package struct RequestHead: Sendable {
         return InternetAddress.isLoopback(host: name)
     }
 
-    /// Whether a proxy has left its traces. HTTP/1.0 needs no `Host`.
-    package var isThroughProxy: Bool { hasProxyField || host != nil && !isDirect }
+    /// Whether a proxy has left its traces. HTTP/1.0 needs no `Host`. A client that wants the cluster's own certificate
+    /// gives a name that no proxy can have (RFC 6761).
+    package var isThroughProxy: Bool {
+        hasProxyField || !isDirect && host?.prefix { $0 != ":" }.hasSuffix(".invalid") == false
+    }
 
     /// Whether a browser opens the target as a page.
     package var wantsPage: Bool { accept?.utf8.starts(with: "text/html".utf8) == true }
