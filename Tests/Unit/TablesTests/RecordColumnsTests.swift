@@ -255,6 +255,13 @@ struct RecordColumnsTests {
         #expect(chosen.marks == [true, false, false] && chosen.survey.refusal() == nil)
     }
 
+    @Test("a surname raises no question")
+    func surnames() async throws {
+        let cells: [String] = ["Ann Donotti", "Max Refusio", "Opted Out", "Globally Unsubscribed", "has refused"]
+        let text: String = "handle,who\n" + cells.enumerated().map { "h\($0).example,\($1)\n" }.joined()
+        #expect(try await Self.question(text).marks == [false, false, true, true, true])
+    }
+
     @Test("a sentence does not hide the value beside it")
     func valueBesideSentence() async throws {
         let text: String = "handle,status\na.example,\"unsubscribed, came to the spring meeting in Lyon\"\nb.example,\n"

@@ -25,13 +25,21 @@ enum RecordGuess: Hashable, Sendable {
         self = guess
     }
 
-    /// The values of a cell that seem to be records. Links, handles and dmcheck's own words are none.
+    /// The values of a cell that seem to be records. Links, handles, people's names and dmcheck's own words are none.
     static func values(in cell: String) -> [(value: String, guess: RecordGuess)] {
         guard cell.utf8.count <= mostBytes, RecordGuess(heading: cell) != nil, !FlagCell(cell).otherWords.isEmpty
         else { return [] }
         let values: [String] = cell.listedValues.map(\.typable).filter { $0.split(separator: " ").count <= mostWords }
         return values.filter { $0.contains(" ") || !$0.dropLast().contains(where: "@./".contains) }
-            .compactMap { value in RecordGuess(heading: value).map { (value, $0) } }
+            .compactMap { value in isName(value) ? nil : RecordGuess(heading: value).map { (value, $0) } }
+    }
+
+    /// Whether a stem only begins what looks like a surname, as in "Ann Donotti". Every long list has such names.
+    private static func isName(_ value: String) -> Bool {
+        let words: [String] = value.split(separator: " ").map(String.init)
+        let areCapitalised: Bool = words.allSatisfy { $0.first?.isUppercase == true && $0.last?.isLowercase == true }
+        return words.count == 2 && areCapitalised && RecordGuess(heading: words[0]) == nil
+            && RecordGuess(heading: words[1]) != nil && !words[1].hasPrefix("Unsubscribe")
     }
 
     /// This runs for every cell, so it allocates nothing.
