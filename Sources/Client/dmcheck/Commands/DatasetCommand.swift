@@ -119,10 +119,11 @@ struct DatasetCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            let answer: Verbatim<Dataset> = try await cluster.answer(to: .dataset(name))
-            guard !cluster.json else { return Terminal.output(try answer.json.line) }
-            Terminal.output(await answer.value.text(for: cluster))
-            if let notice = await MadeUpRows(cluster: cluster, dataset: answer.value).noticeUnlessAtCapacity() {
+            guard !cluster.json else { return Terminal.output(try await cluster.answer(to: .dataset(name)).json.line) }
+            async let look = MadeUpRows.FirstLook(at: name, in: cluster)
+            let dataset: Dataset = try await cluster.answer(to: .dataset(name)).value
+            Terminal.output(await dataset.text(for: cluster))
+            if let notice = await MadeUpRows(cluster: cluster, dataset: dataset).notice(after: look) {
                 Terminal.output(notice)
             }
         }

@@ -11,31 +11,37 @@ struct MadeUpRows {
     /// Counting reads every row, which takes about two seconds for this many.
     private static let rowsAlwaysCounted: Int = 100_000
 
-    /// The notice about the whole dataset, or `nil` if no row is made up.
-    func notice() async -> String? {
-        guard await isWorthCounting() else { return nil }
-        return await countAll()
+    /// What decides whether all rows are counted. It can be read beside the dataset, since each read of a busy node waits.
+    enum FirstLook: Sendable {
+        /// The cluster would take long to read every row.
+        case atCapacity(String)
+        case firstRows(mayBeMadeUp: Bool)
+
+        init(at name: String, in cluster: ClusterOptions) async {
+            if let members = try? await cluster.answer(to: .cluster()).value.members,
+                let capacity = Wording.capacity(of: members)
+            {
+                self = .atCapacity(capacity)
+            } else {
+                let first: DatasetView? = try? await cluster.answer(to: .madeUpRows(name, glimpse: true)).value
+                self = .firstRows(mayBeMadeUp: first?.matching != 0)
+            }
+        }
     }
 
-    /// The same for a command that must answer quickly. A cluster at its capacity would take long to read every row.
-    func noticeUnlessAtCapacity() async -> String? {
-        guard let members = try? await cluster.answer(to: .cluster()).value.members,
-            let capacity = Wording.capacity(of: members)
-        else { return await notice() }
-        return "\(capacity)\nMeanwhile, only an export counts made-up rows (flag demo)."
+    /// The notice about the whole dataset, or `nil` if no row is made up. A very large one is counted only if one of its first
+    /// rows is.
+    func notice(after look: FirstLook) async -> String? {
+        switch look {
+        case .atCapacity(let capacity): "\(capacity)\nMeanwhile, only an export counts made-up rows (flag demo)."
+        case .firstRows(let mayBeMadeUp): mayBeMadeUp || dataset.rows <= Self.rowsAlwaysCounted ? await countAll() : nil
+        }
     }
 
     /// Prints the notice about a download.
     func report(_ counts: ExportCounts, as noun: String) async {
         let text: String? = await describe(counts.madeUp, noun, first: counts.madeUpAccounts)
         if let text { Terminal.printError("dmcheck: \(text)") }
-    }
-
-    /// A very large dataset is counted only if one of its first rows is made up.
-    private func isWorthCounting() async -> Bool {
-        guard dataset.rows > Self.rowsAlwaysCounted else { return true }
-        let first: DatasetView? = try? await cluster.answer(to: .madeUpRows(dataset.name, glimpse: true)).value
-        return first?.matching != 0
     }
 
     /// The command has done its work by now, so a failure is only mentioned.
