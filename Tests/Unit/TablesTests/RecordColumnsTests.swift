@@ -257,9 +257,11 @@ struct RecordColumnsTests {
 
     @Test("a surname raises no question")
     func surnames() async throws {
-        let cells: [String] = ["Ann Donotti", "Max Refusio", "Opted Out", "Globally Unsubscribed", "has refused"]
+        let cells: [String] = ["Ann Donotti", "Max Refusio", "Opted Out", "Globally Unsubscribed", "Has Refused"]
         let text: String = "handle,who\n" + cells.enumerated().map { "h\($0).example,\($1)\n" }.joined()
         #expect(try await Self.question(text).marks == [false, false, true, true, true])
+        let contacts: String = "handle,who\na.example,Already Contacted\nb.example,\n"
+        #expect(try await Self.question(contacts).places.contacted == ["who=Already Contacted"])
     }
 
     @Test("a sentence does not hide the value beside it")

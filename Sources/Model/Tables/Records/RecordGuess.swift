@@ -11,6 +11,10 @@ enum RecordGuess: Hashable, Sendable {
             "donot", "dont.", "nodm", "nomessage", "nocontact", "optout", "optedout", "unsub", "dnc.", "refus",
             "blocklist", "nepascontacter", "nichtkontaktieren",
         ].map { (Array($0.utf8), .refusal) } + ["contacted", "messaged", "dmsent"].map { (Array($0.utf8), .contact) }
+    /// No surname begins with one of these.
+    private static let wordsOfRecords: [String] = [
+        "Unsubscribe", "Refuse", "Refusé", "Refusal", "Opt", "Blocklist", "Contacted", "Messaged",
+    ]
     /// A longer text is a sentence, and no value.
     private static let (mostWords, mostBytes): (Int, Int) = (5, 200)
 
@@ -39,7 +43,7 @@ enum RecordGuess: Hashable, Sendable {
         let words: [String] = value.split(separator: " ").map(String.init)
         let areCapitalised: Bool = words.allSatisfy { $0.first?.isUppercase == true && $0.last?.isLowercase == true }
         return words.count == 2 && areCapitalised && RecordGuess(heading: words[0]) == nil
-            && RecordGuess(heading: words[1]) != nil && !words[1].hasPrefix("Unsubscribe")
+            && RecordGuess(heading: words[1]) != nil && !wordsOfRecords.contains(where: words[1].hasPrefix)
     }
 
     /// This runs for every cell, so it allocates nothing.
